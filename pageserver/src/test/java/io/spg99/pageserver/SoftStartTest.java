@@ -186,24 +186,12 @@ class SoftStartTest {
         timeline.kill();
     }
 
-    /** As when many start at once. One may be made in between: then once more. */
-    private static void startWithoutSpareImage(TestTimelines.Timeline timeline) {
-        Awaitility.await("a start in a thin directory").until(() -> {
-            timelines.removeSpareImages();
-            timeline.start();
-            boolean thin = Files.exists(timeline.pgdata().resolve("spg99_thin"));
-            if (!thin) {
-                timeline.stop();
-            }
-            return thin;
-        });
-    }
-
     @Test
-    void givenNoSpareImage_whenGenerationsStartAndChangeTheirCatalogs_thenNoneIsCopiedAndAllIsSound() throws Exception {
+    void givenThinDirectories_whenGenerationsStartAndChangeTheirCatalogs_thenNoneIsCopiedAndAllIsSound()
+            throws Exception {
         TestTimelines.Timeline timeline = timelines.timeline();
         for (int round = 1; round <= 3; round++) {
-            startWithoutSpareImage(timeline);
+            timeline.start();
             try (Connection connection = timeline.connect()) {
                 long used = diskUse(timeline.pgdata().resolve("base"));
                 assertTrue(round > 1 || used < 2 << 20, "bytes=" + used);

@@ -87,7 +87,6 @@ import java.util.Properties;
 import java.util.UUID;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.stream.Stream;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.awaitility.Awaitility;
@@ -182,20 +181,6 @@ public final class TestTimelines implements AutoCloseable {
         return keys.isPresent() ? new EncryptedStore(plain, keys.get()) : plain;
     }
 
-    /** Takes all that are ready, and puts the making of more off. */
-    void removeSpareImages() throws IOException {
-        long ready;
-        try (Stream<Path> files = Files.list(root.resolve("images").resolve(images.key()))) {
-            ready = files.filter(file -> file.getFileName().toString().startsWith("spare-"))
-                    .count();
-        }
-        for (int i = 0; i < ready; i++) {
-            Path taken = root.resolve("taken");
-            images.layOut(images.key(), taken);
-            FileTree.delete(taken);
-        }
-    }
-
     BaseFiles baseFiles() {
         return baseFiles(true);
     }
@@ -210,11 +195,6 @@ public final class TestTimelines implements AutoCloseable {
                     images.layOut(image, pgdata);
                 }
                 images.materialize(image, base, pgdata);
-            }
-
-            @Override
-            public void discard(String image, Path pgdata) throws IOException {
-                images.discard(image, pgdata);
             }
 
             @Override
@@ -391,7 +371,6 @@ public final class TestTimelines implements AutoCloseable {
         nodes.forEach(ComputeNode::close);
         caches.forEach(ReadThroughCaches::close);
         blocking.close();
-        images.close();
         FileTree.delete(root);
     }
 

@@ -43,11 +43,6 @@ public record PostgresDirectory(Path root) {
     private static final Pattern TRANSIENT =
             Pattern.compile("(.*/)?(t[0-9]+_[0-9]+.*|pgsql_tmp.*|pg_internal\\.init.*|[^/]*\\.tmp)");
 
-    private static final Pattern DATABASE = Pattern.compile("base/[0-9]+");
-
-    /** PostgreSQL and snapshots ignore a database's directory with this ending. */
-    private static final String SET_ASIDE = ".tmp";
-
     /** A file's size and modification time, which show whether it was written to. */
     public record Stamp(long size, long modifiedNanos) {}
 
@@ -164,41 +159,12 @@ public record PostgresDirectory(Path root) {
     public void makeSameNames(Manifest manifest, Content present, OsUser user) throws IOException {
         Set<String> wanted = new HashSet<>();
         manifest.files().forEach(file -> wanted.add(file.path()));
-        List<String> aside = setAsideOtherDatabases(manifest, present);
         for (String path : present.files().keySet()) {
-            if (!wanted.contains(path) && aside.stream().noneMatch(path::startsWith)) {
+            if (!wanted.contains(path)) {
                 Files.delete(root.resolve(path));
             }
         }
         makeDirectories(manifest, present, user);
-    }
-
-    /**
-     * The databases of an upgraded timeline have other OIDs than those of its base image. Deleting the image's 600 files
-     * would take longer than the rest of a start. Returns the beginnings of the paths that are gone.
-     */
-    private List<String> setAsideOtherDatabases(Manifest manifest, Content present) throws IOException {
-        List<String> aside = new ArrayList<>();
-        for (String path : present.directories()) {
-            if (DATABASE.matcher(path).matches() && !manifest.directories().contains(path)) {
-                Files.move(root.resolve(path), root.resolve(path + SET_ASIDE));
-                aside.add(path + "/");
-            }
-        }
-        return aside;
-    }
-
-    /** Gives a copy of a base image the databases back that its snapshot did not have. No server may use it any more. */
-    public void putBackDatabases() throws IOException {
-        Path base = root.resolve("base");
-        if (Files.isDirectory(base, LinkOption.NOFOLLOW_LINKS)) {
-            for (Path directory : FileTree.children(base)) {
-                String name = directory.getFileName().toString();
-                if (name.endsWith(SET_ASIDE) && Files.isDirectory(directory, LinkOption.NOFOLLOW_LINKS)) {
-                    Files.move(directory, base.resolve(name.substring(0, name.length() - SET_ASIDE.length())));
-                }
-            }
-        }
     }
 
     private void makeDirectories(Manifest manifest, Content present, OsUser user) throws IOException {

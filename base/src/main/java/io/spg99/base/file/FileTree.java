@@ -1,8 +1,6 @@
 package io.spg99.base.file;
 
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
 import java.nio.file.FileVisitResult;
@@ -12,11 +10,9 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -25,7 +21,6 @@ import org.jspecify.annotations.Nullable;
 /** Operations on whole directory trees. Other processes may be removing files from them at the same time. */
 public final class FileTree {
 
-    private static final int BUFFER = 64 * 1024;
     private static final Set<PosixFilePermission> OPEN = PosixFilePermissions.fromString("rwxr-xr-x");
 
     private FileTree() {}
@@ -139,15 +134,17 @@ public final class FileTree {
     }
 
     /**
-     * Makes {@code copy}, an older copy of {@code original} that was changed, equal to it again, by removing and overwriting
-     * what differs. Bytes are compared, not times. Owners and modes of the files that both have are kept.
+     * Copies a directory tree with its modes and times, and with its owners if this process may set them.
      *
-     * @throws NoSuchFileException if the copy lacks a file of the original; the copy is of no use then
+     * @param copy must not exist
      */
-    public static void restore(Path original, Path copy) throws IOException {
-        ByteBuffer expected = ByteBuffer.allocateDirect(BUFFER);
-        ByteBuffer actual = ByteBuffer.allocateDirect(BUFFER);
-        restoreDirectory(original, copy, expected, actual);
+    public static void copy(Path original, Path copy) throws IOException {
+        try (Stream<Path> files = Files.walk(original)) {
+            for (Path file : files.toList()) {
+                Path target = copy.resolve(original.relativize(file).toString());
+                Files.copy(file, target, LinkOption.NOFOLLOW_LINKS, StandardCopyOption.COPY_ATTRIBUTES);
+            }
+        }
     }
 
     /** Renames a directory. If another process has put one there first, that one stays. */
@@ -158,69 +155,6 @@ public final class FileTree {
             if (!isDirectory(to)) {
                 throw e;
             }
-        }
-    }
-
-    /** Renames everything in one directory into another on the same file system. */
-    public static void moveContents(Path from, Path to) throws IOException {
-        for (Path child : children(from)) {
-            Files.move(child, to.resolve(child.getFileName()), StandardCopyOption.ATOMIC_MOVE);
-        }
-    }
-
-    private static void restoreDirectory(Path original, Path copy, ByteBuffer expected, ByteBuffer actual)
-            throws IOException {
-        Set<Path> directories = new HashSet<>();
-        Set<Path> files = new HashSet<>();
-        for (Path child : children(original)) {
-            (isDirectory(child) ? directories : files).add(child.getFileName());
-        }
-        for (Path child : children(copy)) {
-            if (!(isDirectory(child) ? directories : files).contains(child.getFileName())) {
-                delete(child);
-            }
-        }
-        for (Path file : files) {
-            restoreFile(original.resolve(file), copy.resolve(file), expected, actual);
-        }
-        for (Path directory : directories) {
-            restoreDirectory(original.resolve(directory), copy.resolve(directory), expected, actual);
-        }
-    }
-
-    private static void restoreFile(Path original, Path copy, ByteBuffer expected, ByteBuffer actual)
-            throws IOException {
-        try (FileChannel from = FileChannel.open(original, StandardOpenOption.READ);
-                FileChannel to = FileChannel.open(
-                        copy, StandardOpenOption.READ, StandardOpenOption.WRITE, LinkOption.NOFOLLOW_LINKS)) {
-            long position = 0;
-            while (read(from, expected, position)) {
-                read(to, actual, position);
-                if (!actual.equals(expected)) {
-                    write(to, expected.duplicate(), position);
-                }
-                position += expected.remaining();
-            }
-            if (to.size() > position) {
-                to.truncate(position);
-            }
-        }
-    }
-
-    /** Fills the buffer as far as the file goes. */
-    private static boolean read(FileChannel file, ByteBuffer buffer, long position) throws IOException {
-        buffer.clear();
-        while (buffer.hasRemaining() && file.read(buffer, position + buffer.position()) > 0) {
-            // The loop's condition does the reading.
-        }
-        buffer.flip();
-        return buffer.hasRemaining();
-    }
-
-    private static void write(FileChannel file, ByteBuffer bytes, long position) throws IOException {
-        long next = position;
-        while (bytes.hasRemaining()) {
-            next += file.write(bytes, next);
         }
     }
 

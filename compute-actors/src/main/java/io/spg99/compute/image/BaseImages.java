@@ -3,15 +3,12 @@ package io.spg99.compute.image;
 import io.spg99.base.file.DurableFiles;
 import io.spg99.base.file.FileTree;
 import io.spg99.base.file.Prepared;
-import io.spg99.base.thread.Lull;
 import io.spg99.postgres.MissingBuildException;
 import io.spg99.postgres.OsUser;
 import io.spg99.postgres.PgControl;
 import io.spg99.postgres.PgWalDirectory;
 import io.spg99.postgres.PostgresBinaries;
 import io.spg99.postgres.PostgresBuilds;
-import io.spg99.postgres.PostgresProcess;
-import io.spg99.postgres.Programs;
 import io.spg99.postgres.WalFiles;
 import io.spg99.postgres.wal.Lsn;
 import io.spg99.postgres.wal.TimelineId;
@@ -24,24 +21,15 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import java.nio.file.AtomicMoveNotSupportedException;
-import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.security.SecureRandom;
-import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentLinkedDeque;
-import java.util.concurrent.Executors;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -54,10 +42,10 @@ import org.slf4j.LoggerFactory;
  * object storage   images/&lt;key&gt;.tar.zst   the image, complete in itself, see StoredImages
  *                  images/&lt;key&gt;.json      the same information as inside, for people and tools
  * local cache      &lt;key&gt;/image.json, &lt;key&gt;/files/           unpacked once
- *                  &lt;key&gt;/spare-*                             copies ready to be renamed into place
+ *                  &lt;key&gt;/spare-upgrade/                      what pg_upgrade fills, made at its first use
  * </pre>
  */
-public final class BaseImages implements StartFiles, AutoCloseable {
+public final class BaseImages implements StartFiles {
 
     /** PostgreSQL's superuser; local connections only. */
     public static final String SUPERUSER = AgentSession.SUPERUSER;
@@ -79,28 +67,8 @@ public final class BaseImages implements StartFiles, AutoCloseable {
     /** Rises when the making of the image changes, or when new databases get a default that older ones must not get. */
     private static final int RECIPE = 8;
 
-    /**
-     * The number of spare copies per image, of 15 MB each. A start that finds none uses a {@link ThinImage}, or makes
-     * its own copy.
-     */
-    private static final int SPARES = 3;
-
-    /** The most spare copies that are kept when generations end. */
-    private static final int MAX_SPARES = 16;
-
-    /** A spare beyond {@link #SPARES} is deleted after this time without use, so a peak of wakes leaves no files. */
-    private static final Duration SURPLUS_LIFETIME = Duration.ofMinutes(1);
-
-    /**
-     * New spare copies are made after this delay, because they would compete for the disk with the start that took the
-     * last one.
-     */
-    private static final Duration REFILL_DELAY = Duration.ofSeconds(1);
-
     /** The file in an image's directory that names the machine boot during which it was written. */
     private static final String BOOT = "boot";
-
-    private static final Duration COPY_DEADLINE = Duration.ofMinutes(1);
 
     private final PostgresBinaries binaries;
     private final Optional<PostgresBuilds> builds;
@@ -110,25 +78,14 @@ public final class BaseImages implements StartFiles, AutoCloseable {
     private final Path cache;
     private final SecureRandom random = new SecureRandom();
     private final Map<String, Cached> loaded = new ConcurrentHashMap<>();
-    private final ScheduledExecutorService refiller = Executors.newSingleThreadScheduledExecutor(
-            task -> Thread.ofPlatform().name("spare-images").daemon().unstarted(task));
 
-    /** An image in the local cache, with the spare copies that are ready. */
-    private record Cached(
-            ImageInfo info, Path directory, ThinImage thin, ConcurrentLinkedDeque<Path> spares, Lull lull) {
+    /** An image in the local cache. */
+    private record Cached(ImageInfo info, Path directory, ThinImage thin) {
         Path files() {
             return directory.resolve("files");
         }
-
-        Path newSpare(SecureRandom random) {
-            return directory.resolve("spare-" + Long.toHexString(random.nextLong()));
-        }
     }
 
-    /**
-     * @param localCache should be on the same file system as the generations' directories, so that a rename can move a
-     *     spare there
-     */
     public BaseImages(PostgresBinaries binaries, OsUser user, ObjectStore objects, Path localCache) {
         this(binaries, Optional.empty(), user, objects, localCache);
     }
@@ -220,10 +177,10 @@ public final class BaseImages implements StartFiles, AutoCloseable {
     /** Makes {@code pgdata}, which must not exist, the data directory that pg_upgrade fills for this image. Blocks. */
     public void layOutUpgradeTarget(String image, Path pgdata) throws IOException {
         Cached cached = load(image);
-        // Like every spare, it is removed at the next start, because it is not synced.
+        // It is removed at the next start, because it is not synced.
         Path kept = cached.directory().resolve("spare-upgrade");
         if (!Files.isDirectory(kept)) {
-            Path aside = cached.newSpare(random);
+            Path aside = cached.directory().resolve("spare-" + Long.toHexString(random.nextLong()));
             try {
                 new ImageBuilder(programs(image).orElse(binaries), user).buildUpgradeTarget(aside);
                 FileTree.moveUnlessExists(aside, kept);
@@ -231,7 +188,7 @@ public final class BaseImages implements StartFiles, AutoCloseable {
                 FileTree.delete(aside);
             }
         }
-        copy(kept, pgdata);
+        FileTree.copy(kept, pgdata);
     }
 
     @Override
@@ -278,13 +235,10 @@ public final class BaseImages implements StartFiles, AutoCloseable {
         return new TimelineBase(timeline, systemIdentifier, info.segmentSize(), info.start(), firstWal);
     }
 
+    /** Makes a whole copy, for a server that runs without read-through. */
     @Override
     public void layOut(String image, Path directory) throws IOException {
-        Cached cached = load(image);
-        if (!takeSpare(cached, directory)) {
-            copy(cached.files(), directory);
-        }
-        refillLater(cached);
+        FileTree.copy(files(image), directory);
     }
 
     /** Makes {@code directory}, which must not exist, a {@link ThinImage}. Blocks. */
@@ -292,13 +246,9 @@ public final class BaseImages implements StartFiles, AutoCloseable {
         load(image).thin().layOut(directory, user);
     }
 
-    /** As {@link #layOut}, for a directory that will be read through: if no spare copy is ready it is a {@link ThinImage}. */
-    void layOutForReadThrough(String image, Path directory) throws IOException {
-        Cached cached = load(image);
-        if (!takeSpare(cached, directory)) {
-            cached.thin().layOut(directory, user);
-        }
-        refillLater(cached);
+    /** Returns what {@link #layOutThin} writes. */
+    PostgresDirectory.Content thinContent(String image) throws IOException {
+        return load(image).thin().content();
     }
 
     @Override
@@ -345,53 +295,6 @@ public final class BaseImages implements StartFiles, AutoCloseable {
         PgControl.read(pgdata).writeAs(pgdata, base.systemIdentifier(), nonce);
     }
 
-    /**
-     * Turns the directory into a spare copy again, because a short run changes only a few dozen of a thousand files.
-     * Removing them all and copying new ones costs ten times as much. It also slows the next start on a file system
-     * that avoids freshly freed inodes (ext4 without a journal).
-     */
-    @Override
-    public void discard(String image, Path pgdata) throws IOException {
-        discard(image, pgdata, SURPLUS_LIFETIME);
-    }
-
-    void discard(String image, Path pgdata, Duration surplusLifetime) throws IOException {
-        Cached cached = loaded.get(image);
-        if (cached != null
-                && Files.isDirectory(pgdata)
-                && !ThinImage.isThin(pgdata)
-                && cached.spares().size() < MAX_SPARES) {
-            Path spare = cached.newSpare(random);
-            try {
-                // Landlock's rule follows the inode, so a process that has outlived its server keeps only the old one.
-                user.createPrivateDirectory(spare);
-                FileTree.moveContents(pgdata, spare);
-                new PostgresDirectory(spare).putBackDatabases();
-                FileTree.restore(cached.files(), spare);
-                // The newest spare is used first, so that the others stay unused and expire.
-                cached.spares().addFirst(spare);
-                refiller.schedule(
-                        () -> deleteIfSurplus(cached, spare), surplusLifetime.toMillis(), TimeUnit.MILLISECONDS);
-            } catch (RejectedExecutionException e) {
-                LOG.debug("the node is stopping, so a spare image stays: spare={}", spare, e);
-            } catch (FileSystemException e) {
-                LOG.debug("a directory cannot become a spare image: directory={}", pgdata, e);
-                FileTree.delete(spare);
-            }
-        }
-        FileTree.delete(pgdata);
-    }
-
-    private static void deleteIfSurplus(Cached cached, Path spare) {
-        if (cached.spares().size() > SPARES && cached.spares().remove(spare)) {
-            try {
-                FileTree.delete(spare);
-            } catch (IOException e) {
-                LOG.warn("cannot delete a spare copy of the base image: spare={}", spare, e);
-            }
-        }
-    }
-
     /** An image knows nothing of a timeline's writers. */
     @Override
     public Estate estate(TimelineBase base, int parent, Lsn end) {
@@ -430,53 +333,6 @@ public final class BaseImages implements StartFiles, AutoCloseable {
         return load(image).files();
     }
 
-    /** Stops making spare copies. */
-    @Override
-    public void close() {
-        refiller.shutdownNow();
-    }
-
-    private boolean takeSpare(Cached cached, Path pgdata) throws IOException {
-        for (Path spare = cached.spares().poll();
-                spare != null;
-                spare = cached.spares().poll()) {
-            try {
-                Files.move(spare, pgdata, StandardCopyOption.ATOMIC_MOVE);
-                return true;
-            } catch (AtomicMoveNotSupportedException e) {
-                cached.spares().addFirst(spare);
-                return false; // another file system
-            } catch (FileSystemException e) {
-                LOG.debug("spare image cannot be used: spare={}", spare, e);
-            }
-        }
-        return false;
-    }
-
-    private void refillLater(Cached cached) {
-        cached.lull().then(() -> makeSpares(cached));
-    }
-
-    private void makeSpares(Cached cached) {
-        try {
-            // Only the spares that are missing now are made. Those that are taken meanwhile are replaced after the next
-            // delay.
-            for (int missing = SPARES - cached.spares().size(); missing > 0 && !refiller.isShutdown(); missing--) {
-                Path spare = cached.newSpare(random);
-                copy(cached.files(), spare);
-                cached.spares().add(spare);
-            }
-        } catch (IOException e) {
-            if (refiller.isShutdown()) {
-                return; // interrupted by close
-            }
-            LOG.warn(
-                    "cannot prepare a spare copy of the base image, so starts will be slower: image={}",
-                    cached.info().key(),
-                    e);
-        }
-    }
-
     private Cached load(String key) throws IOException {
         Cached cached = loaded.get(key);
         return cached != null ? cached : loadFirst(key, Optional.of(binaries).filter(standard -> key.equals(key())));
@@ -493,15 +349,8 @@ public final class BaseImages implements StartFiles, AutoCloseable {
             }
             removeSpares(directory);
             ImageInfo info = ImageInfo.fromJson(Files.readAllBytes(directory.resolve("image.json")));
-            Cached first = new Cached(
-                    info,
-                    directory,
-                    ThinImage.of(directory.resolve("files")),
-                    new ConcurrentLinkedDeque<>(),
-                    new Lull(refiller, REFILL_DELAY));
-            loaded.put(key, first);
-            refiller.execute(() -> makeSpares(first));
-            return first;
+            cached = new Cached(info, directory, ThinImage.of(directory.resolve("files")));
+            loaded.put(key, cached);
         }
         return cached;
     }
@@ -587,30 +436,12 @@ public final class BaseImages implements StartFiles, AutoCloseable {
         }
     }
 
-    /** Removes the spare copies of an earlier run, because a power failure may have left them incomplete. */
+    /** Removes what an earlier run has prepared beside the image, because it may be incomplete. */
     private static void removeSpares(Path directory) throws IOException {
         for (Path spare : FileTree.children(directory).stream()
                 .filter(f -> f.getFileName().toString().startsWith("spare-"))
                 .toList()) {
             FileTree.delete(spare);
         }
-    }
-
-    /** Copies with {@code cp}, which keeps the owners, and shares the files' blocks where the file system can. */
-    private static void copy(Path from, Path to) throws IOException {
-        List<String> command = List.of(tool("cp"), "-a", "--reflink=auto", from.toString(), to.toString());
-        Programs.run(command, PostgresProcess.environment(), "", COPY_DEADLINE);
-    }
-
-    private static String tool(String name) throws IOException {
-        return Programs.find(name)
-                .orElseThrow(() -> new IOException("program is missing: name=" + name))
-                .toString();
-    }
-
-    /** Returns how many spare copies are ready. */
-    int spares(String key) {
-        Cached cached = loaded.get(key);
-        return cached == null ? 0 : cached.spares().size();
     }
 }

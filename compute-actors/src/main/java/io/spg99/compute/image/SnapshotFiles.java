@@ -24,7 +24,7 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Starts generations on the newest snapshot of their timeline, or on its base image while there is none. A data
- * directory is a copy of the image, with the files that PostgreSQL needs to start. Everything else is read through.
+ * directory is a {@link ThinImage}, with the files that PostgreSQL needs to start. Everything else is read through.
  */
 public final class SnapshotFiles implements StartFiles {
 
@@ -63,7 +63,7 @@ public final class SnapshotFiles implements StartFiles {
 
     @Override
     public void layOut(String image, Path directory) throws IOException {
-        images.layOutForReadThrough(image, directory);
+        images.layOutThin(image, directory);
         caches.layOut(directory);
     }
 
@@ -121,7 +121,6 @@ public final class SnapshotFiles implements StartFiles {
             throws IOException {
         String image = manifest.image();
         Path files = images.files(image);
-        PostgresDirectory.Content content = content(image, files);
         SnapshotStore store = start.store();
         SnapshotReader reader = new SnapshotReader(store, manifest, files);
         return new Chosen() {
@@ -140,8 +139,7 @@ public final class SnapshotFiles implements StartFiles {
 
             @Override
             public void lay(Path pgdata) throws IOException {
-                PostgresDirectory.Content held = ThinImage.heldBy(pgdata, content);
-                caches.start(start, pages, reader, generation, cacheLimit, held, pgdata);
+                caches.start(start, pages, reader, generation, cacheLimit, images.thinContent(image), pgdata);
                 if (!replica) {
                     caches.assignToGeneration(pgdata);
                 }
@@ -257,12 +255,6 @@ public final class SnapshotFiles implements StartFiles {
     @Override
     public void release(Path directory) throws IOException {
         caches.end(directory);
-    }
-
-    @Override
-    public void discard(String image, Path pgdata) throws IOException {
-        release(pgdata);
-        images.discard(image, pgdata);
     }
 
     @Override

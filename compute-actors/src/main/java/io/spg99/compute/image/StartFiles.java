@@ -142,19 +142,13 @@ public interface StartFiles {
 
     /**
      * Ends the read-through cache of a directory that no server uses any more, and removes what belongs to the directory
-     * elsewhere. The directory may then be renamed before it is discarded or removed. Blocks briefly.
+     * elsewhere. The directory may then be renamed before it is removed. Blocks briefly.
      */
     default void release(Path directory) throws IOException {}
 
     /**
-     * Undoes {@link #layOut} for a directory that nothing uses any more. Afterwards neither {@code pgdata} exists nor
-     * anything that a generation wrote there. Blocks.
-     */
-    void discard(String image, Path pgdata) throws IOException;
-
-    /**
-     * Like {@link #discard}, for a directory whose image is unknown, such as one of an earlier run of the program. It
-     * also removes what belongs to the directory elsewhere. Blocks.
+     * Undoes {@link #layOut} for a directory that nothing uses any more. It also removes what belongs to the directory
+     * elsewhere. Blocks.
      */
     void remove(Path directory) throws IOException;
 

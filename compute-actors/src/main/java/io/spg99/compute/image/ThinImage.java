@@ -18,16 +18,14 @@ import java.util.stream.Stream;
  * them from the image itself.
  *
  * @param directories sorted with parents first
+ * @param content the part of the image's content that a thin directory has
  */
-record ThinImage(List<String> directories, Map<String, byte[]> files) {
-
-    /** This file marks a thin directory. The path would not do, because a directory is renamed before its use. */
-    private static final String MARK = "spg99_thin";
+record ThinImage(List<String> directories, Map<String, byte[]> files, PostgresDirectory.Content content) {
 
     /** @param image the files of a base image */
     static ThinImage of(Path image) throws IOException {
         List<String> directories = new ArrayList<>();
-        Map<String, byte[]> files = new TreeMap<>(Map.of(MARK, new byte[0]));
+        Map<String, byte[]> files = new TreeMap<>();
         try (Stream<Path> all = Files.walk(image)) {
             for (Path path : all.toList()) {
                 String name = image.relativize(path).toString();
@@ -41,7 +39,10 @@ record ThinImage(List<String> directories, Map<String, byte[]> files) {
                 }
             }
         }
-        return new ThinImage(directories, files);
+        PostgresDirectory.Content whole = new PostgresDirectory(image).content();
+        Map<String, PostgresDirectory.Stamp> held = new TreeMap<>(whole.files());
+        held.keySet().retainAll(files.keySet());
+        return new ThinImage(directories, files, new PostgresDirectory.Content(whole.directories(), held));
     }
 
     /** @param directory must not exist */
@@ -52,20 +53,6 @@ record ThinImage(List<String> directories, Map<String, byte[]> files) {
         for (Map.Entry<String, byte[]> file : files.entrySet()) {
             user.writePrivate(directory.resolve(file.getKey()), file.getValue());
         }
-    }
-
-    static boolean isThin(Path directory) {
-        return Files.exists(directory.resolve(MARK));
-    }
-
-    /** Returns the files of its image that a directory has, whether it was laid out thin or whole. */
-    static PostgresDirectory.Content heldBy(Path directory, PostgresDirectory.Content image) {
-        if (!isThin(directory)) {
-            return image;
-        }
-        Map<String, PostgresDirectory.Stamp> held = new TreeMap<>(image.files());
-        held.keySet().removeIf(ThinImage::isRelation);
-        return new PostgresDirectory.Content(image.directories(), held);
     }
 
     private static boolean isRelation(String name) {

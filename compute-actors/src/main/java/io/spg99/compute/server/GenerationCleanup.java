@@ -74,7 +74,7 @@ public final class GenerationCleanup {
             saveShutdownState(spec, pgdata);
         }
         images.release(pgdata);
-        trash.add(pgdata, moved -> images.discard(spec.image(), moved));
+        trash.add(pgdata, images::remove);
         deleteIfEmpty(run.database(spec));
         return clean;
     }

@@ -1,6 +1,5 @@
 package io.spg99.compute.image;
 
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -16,10 +15,8 @@ import io.spg99.postgres.PostgresProcess;
 import io.spg99.postgres.Programs;
 import io.spg99.postgres.WalFiles;
 import io.spg99.postgres.wal.TimelineId;
-import io.spg99.snapshot.PostgresDirectory;
-import io.spg99.snapshot.SnapshotReader;
-import io.spg99.snapshot.SnapshotStore;
 import io.spg99.snapshot.codec.CheckedZstd;
+import io.spg99.snapshot.readthrough.RelationFile;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.testrules.Slow;
 import io.spg99.testrules.WaitLimits;
@@ -27,13 +24,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
@@ -78,7 +72,7 @@ class BaseImagesTest {
         TimelineBase base = platform.images().newBase(TIMELINE);
         Path directory = platform.directory("materialize");
 
-        for (String name : new String[] {"a", "b", "c", "d", "e"}) { // more than there are spares
+        for (String name : new String[] {"a", "b"}) {
             platform.images().layOut(key, directory.resolve(name));
             platform.images().materialize(key, base, directory.resolve(name));
         }
@@ -93,48 +87,45 @@ class BaseImagesTest {
         assertEquals(
                 "rwx------",
                 java.nio.file.attribute.PosixFilePermissions.toString(
-                        Files.getPosixFilePermissions(directory.resolve("d"))));
-        assertEquals(platform.user().uid(), Files.getAttribute(directory.resolve("d/PG_VERSION"), "unix:uid"));
+                        Files.getPosixFilePermissions(directory.resolve("b"))));
+        assertEquals(platform.user().uid(), Files.getAttribute(directory.resolve("b/PG_VERSION"), "unix:uid"));
         try (Stream<Path> wal = Files.walk(directory.resolve("a/pg_wal"))) {
             assertTrue(wal.noneMatch(Files::isRegularFile), "no WAL in the image");
         }
-        await("spares are made again").until(() -> platform.images().spares(key) >= 3);
     }
 
     @Test
     void givenImageInObjectStorage_whenAnotherNodeNeedsIt_thenItComesFromThereWithoutInitdb() throws Exception {
         String key = platform.images().ensure();
         PostgresBinaries broken = withoutPrograms(platform.binaries());
-        try (BaseImages other = new BaseImages(
+        BaseImages other = new BaseImages(
                 broken,
                 platform.user(),
                 platform.objects(),
-                platform.directory("other").resolve("images"))) {
-            assertEquals(key, other.ensure());
-            assertEquals(
-                    platform.images().newBase(TIMELINE).start(),
-                    other.newBase(TIMELINE).start());
-        }
+                platform.directory("other").resolve("images"));
+        assertEquals(key, other.ensure());
+        assertEquals(
+                platform.images().newBase(TIMELINE).start(),
+                other.newBase(TIMELINE).start());
         assertTrue(platform.objects().exists("images/" + key + ".json"));
     }
 
     @Test
     void givenTwoNodesWithoutImage_whenBothMakeIt_thenTheyAgree() throws Exception {
         var objects = new io.spg99.storage.object.LocalObjectStore(platform.directory("objects"));
-        try (BaseImages one = new BaseImages(
-                        platform.binaries(),
-                        platform.user(),
-                        objects,
-                        platform.directory("n1").resolve("images"));
-                BaseImages two = new BaseImages(
-                        platform.binaries(),
-                        platform.user(),
-                        objects,
-                        platform.directory("n2").resolve("images"))) {
-            CompletableFuture<byte[]> first = CompletableFuture.supplyAsync(() -> firstWal(one));
-            CompletableFuture<byte[]> second = CompletableFuture.supplyAsync(() -> firstWal(two));
-            assertArrayEquals(first.get(), second.get());
-        }
+        BaseImages one = new BaseImages(
+                platform.binaries(),
+                platform.user(),
+                objects,
+                platform.directory("n1").resolve("images"));
+        BaseImages two = new BaseImages(
+                platform.binaries(),
+                platform.user(),
+                objects,
+                platform.directory("n2").resolve("images"));
+        CompletableFuture<byte[]> first = CompletableFuture.supplyAsync(() -> firstWal(one));
+        CompletableFuture<byte[]> second = CompletableFuture.supplyAsync(() -> firstWal(two));
+        assertArrayEquals(first.get(), second.get());
     }
 
     @Test
@@ -179,9 +170,8 @@ class BaseImagesTest {
     private byte[] ensure(PostgresBinaries binaries) throws IOException {
         Path directory = platform.directory("platform");
         var objects = new io.spg99.storage.object.LocalObjectStore(directory.resolve("objects"));
-        try (BaseImages images = new BaseImages(binaries, platform.user(), objects, directory.resolve("images"))) {
-            return firstWal(images);
-        }
+        BaseImages images = new BaseImages(binaries, platform.user(), objects, directory.resolve("images"));
+        return firstWal(images);
     }
 
     @Test
@@ -189,11 +179,8 @@ class BaseImagesTest {
         Path directory = platform.directory("damaged-image");
         var objects = new io.spg99.storage.object.LocalObjectStore(directory.resolve("objects"));
         Path archive = directory.resolve("sound");
-        String key;
-        try (BaseImages first =
-                new BaseImages(platform.binaries(), platform.user(), objects, directory.resolve("first"))) {
-            key = first.ensure();
-        }
+        BaseImages first = new BaseImages(platform.binaries(), platform.user(), objects, directory.resolve("first"));
+        String key = first.ensure();
         String name = "images/" + key + ".tar.zst";
         Files.write(archive, objects.open(name).readAllBytes());
         byte[] damaged = Files.readAllBytes(archive);
@@ -201,10 +188,8 @@ class BaseImagesTest {
         objects.delete(name);
         objects.putIfAbsent(name, damaged);
 
-        try (BaseImages second =
-                new BaseImages(platform.binaries(), platform.user(), objects, directory.resolve("second"))) {
-            assertEquals(content(directory.resolve("first").resolve(key).resolve("files")), content(second.files(key)));
-        }
+        BaseImages second = new BaseImages(platform.binaries(), platform.user(), objects, directory.resolve("second"));
+        assertEquals(content(directory.resolve("first").resolve(key).resolve("files")), content(second.files(key)));
         assertArrayEquals(
                 Files.readAllBytes(archive), objects.open(name).readAllBytes(), "it is as it was written again");
 
@@ -212,11 +197,9 @@ class BaseImagesTest {
             objects.delete(both);
             objects.putIfAbsent(both, damaged);
         }
-        try (BaseImages third =
-                new BaseImages(platform.binaries(), platform.user(), objects, directory.resolve("third"))) {
-            IOException e = assertThrows(IOException.class, third::ensure);
-            assertTrue(String.valueOf(e.getMessage()).contains(name), e.getMessage());
-        }
+        BaseImages third = new BaseImages(platform.binaries(), platform.user(), objects, directory.resolve("third"));
+        IOException e = assertThrows(IOException.class, third::ensure);
+        assertTrue(String.valueOf(e.getMessage()).contains(name), e.getMessage());
     }
 
     /** As format 1 has it. */
@@ -233,10 +216,8 @@ class BaseImagesTest {
         objects.putIfAbsent(name, Zstd.compress(content));
 
         for (String node : new String[] {"first", "second"}) {
-            try (BaseImages images =
-                    new BaseImages(platform.binaries(), platform.user(), objects, directory.resolve(node))) {
-                assertEquals(content(platform.images().files(key)), content(images.files(key)));
-            }
+            BaseImages images = new BaseImages(platform.binaries(), platform.user(), objects, directory.resolve(node));
+            assertEquals(content(platform.images().files(key)), content(images.files(key)));
         }
         try (CheckedZstd.Content copy = CheckedZstd.open(objects.open(name + ".copy"))) {
             assertTrue(copy.isChecked());
@@ -248,17 +229,15 @@ class BaseImagesTest {
     void givenACacheOfAnEarlierBoot_whenUsed_thenItComesFromObjectStorageAgain() throws Exception {
         String key = platform.images().ensure();
         Path cache = platform.directory("boot");
-        try (BaseImages first =
-                new BaseImages(platform.binaries(), platform.user(), platform.objects(), cache.resolve("images"))) {
-            first.ensure();
-        }
+        BaseImages first =
+                new BaseImages(platform.binaries(), platform.user(), platform.objects(), cache.resolve("images"));
+        first.ensure();
         Path files = cache.resolve("images").resolve(key);
         Files.writeString(files.resolve("boot"), "another");
         Files.delete(files.resolve("files/PG_VERSION"));
-        try (BaseImages second =
-                new BaseImages(platform.binaries(), platform.user(), platform.objects(), cache.resolve("images"))) {
-            assertTrue(Files.exists(second.files(second.ensure()).resolve("PG_VERSION")));
-        }
+        BaseImages second =
+                new BaseImages(platform.binaries(), platform.user(), platform.objects(), cache.resolve("images"));
+        assertTrue(Files.exists(second.files(second.ensure()).resolve("PG_VERSION")));
     }
 
     private static byte[] firstWal(BaseImages images) {
@@ -268,114 +247,6 @@ class BaseImagesTest {
                     wal, 32, wal.length); // behind the system identifier; the checkpoint's time differs
         } catch (IOException e) {
             throw new IllegalStateException(e);
-        }
-    }
-
-    @Test
-    void givenAUsedDirectory_whenDiscarded_thenItIsASpareThatEqualsTheImage() throws Exception {
-        String key = platform.images().ensure();
-        TimelineBase base = platform.images().newBase(TIMELINE);
-        Path directory = platform.directory("discard");
-        Path pgdata = directory.resolve("pgdata");
-        try (BaseImages images = imagesIn(directory)) {
-            images.ensure();
-            await().until(() -> images.spares(key) == 3);
-            images.layOut(key, pgdata);
-            images.materialize(key, base, pgdata);
-            Files.writeString(pgdata.resolve("base/secret"), "a tenant's");
-            Files.createDirectories(pgdata.resolve("base/4711/deep"));
-            Files.writeString(pgdata.resolve("base/4711/deep/file"), "a tenant's");
-            Files.write(pgdata.resolve("global/pg_filenode.map"), new byte[20_000]);
-            Files.write(pgdata.resolve("PG_VERSION"), new byte[0]);
-            Files.createSymbolicLink(pgdata.resolve("pg_tblspc/1"), directory);
-
-            images.discard(key, pgdata);
-
-            assertFalse(Files.exists(pgdata));
-            for (Path spare : spareDirectories(images, key)) {
-                assertEquals(content(images.files(key)), content(spare));
-            }
-            assertTrue(Files.isDirectory(directory), "links are not followed");
-        }
-    }
-
-    @Test
-    void givenAnUpgradedTimeline_whenItHasUsedADirectory_thenThatIsASpareAgain() throws Exception {
-        Path directory = platform.directory("upgraded");
-        Path pgdata = directory.resolve("pgdata");
-        try (BaseImages images = imagesIn(directory)) {
-            String key = layOutAndAwaitSpares(images, pgdata);
-            PostgresDirectory.Content image = new PostgresDirectory(images.files(key)).content();
-            PostgresDirectory.Content without =
-                    new PostgresDirectory.Content(new ArrayList<>(image.directories()), new TreeMap<>(image.files()));
-            without.directories().removeIf(path -> path.startsWith("base/"));
-            without.files().keySet().removeIf(path -> path.startsWith("base/"));
-            SnapshotReader snapshot = new SnapshotReader(
-                    new SnapshotStore(platform.objects(), TIMELINE),
-                    without.imageManifest(key, images.newBase(TIMELINE)),
-                    images.files(key));
-
-            new PostgresDirectory(pgdata).hydrate(snapshot, image, platform.user());
-            PostgresDirectory.Content seen = new PostgresDirectory(pgdata).content();
-            images.discard(key, pgdata);
-
-            assertEquals(Set.copyOf(without.directories()), Set.copyOf(seen.directories()));
-            assertEquals(without.files().keySet(), seen.files().keySet());
-            assertEquals(4, images.spares(key));
-            for (Path spare : spareDirectories(images, key)) {
-                assertEquals(content(images.files(key)), content(spare));
-            }
-        }
-    }
-
-    @Test
-    void givenADirectoryThatLacksAFile_whenDiscarded_thenItIsDeleted() throws Exception {
-        Path directory = platform.directory("lacks");
-        Path pgdata = directory.resolve("pgdata");
-        try (BaseImages images = imagesIn(directory)) {
-            String key = layOutAndAwaitSpares(images, pgdata);
-            Files.delete(pgdata.resolve("global/pg_filenode.map"));
-
-            images.discard(key, pgdata);
-
-            assertFalse(Files.exists(pgdata));
-            assertEquals(3, images.spares(key));
-        }
-    }
-
-    @Test
-    void givenMoreThanThreeSpares_whenOneStaysUnused_thenItIsDeleted() throws Exception {
-        Path directory = platform.directory("surplus");
-        Path pgdata = directory.resolve("pgdata");
-        try (BaseImages images = imagesIn(directory)) {
-            String key = layOutAndAwaitSpares(images, pgdata);
-            images.discard(key, pgdata);
-            assertEquals(4, images.spares(key));
-            images.layOut(key, pgdata);
-
-            images.discard(key, pgdata, Duration.ZERO);
-
-            await().untilAsserted(
-                            () -> assertEquals(3, spareDirectories(images, key).size()));
-            assertEquals(3, images.spares(key));
-        }
-    }
-
-    private BaseImages imagesIn(Path directory) {
-        return new BaseImages(platform.binaries(), platform.user(), platform.objects(), directory.resolve("images"));
-    }
-
-    private static String layOutAndAwaitSpares(BaseImages images, Path pgdata) throws IOException {
-        String key = images.ensure();
-        images.layOut(key, pgdata);
-        await().until(() -> images.spares(key) == 3);
-        return key;
-    }
-
-    private static List<Path> spareDirectories(BaseImages images, String key) throws IOException {
-        try (Stream<Path> files = Files.list(images.files(key).getParent())) {
-            return files.filter(file -> file.getFileName().toString().startsWith("spare-"))
-                    .toList();
         }
     }
 
@@ -392,6 +263,21 @@ class BaseImagesTest {
             }
         }
         return content;
+    }
+
+    @Test
+    void givenImage_whenLaidOut_thenACopyHasAllFiles_andAThinDirectoryAllButTheRelations() throws Exception {
+        String key = platform.images().ensure();
+        Path directory = platform.directory("lay-out");
+        Map<Path, String> expected = content(platform.images().files(key));
+
+        platform.images().layOut(key, directory.resolve("whole"));
+        platform.images().layOutThin(key, directory.resolve("thin"));
+
+        assertEquals(expected, content(directory.resolve("whole")));
+        assertTrue(expected.keySet()
+                .removeIf(path -> RelationFile.parse(path.toString()).isPresent()));
+        assertEquals(expected, content(directory.resolve("thin")));
     }
 
     @Test

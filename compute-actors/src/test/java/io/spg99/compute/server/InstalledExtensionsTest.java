@@ -93,14 +93,13 @@ class InstalledExtensionsTest {
 
     @Test
     void givenAnInstalledPostgresOfTheBundledVersion_whenItsImageIsNamed_thenItIsAnotherOne() throws Exception {
-        try (BaseImages images = new BaseImages(
+        BaseImages images = new BaseImages(
                 database.binaries,
                 database.platform.user(),
                 database.platform.objects(),
-                database.platform.directory("images"))) {
-            assertTrue(images.key().matches("pg17\\.\\d+-installed-icu\\d+-builtin-.*"), images.key());
-            assertEquals(database.image, images.key().replaceFirst("-installed-icu\\d+", ""));
-        }
+                database.platform.directory("images"));
+        assertTrue(images.key().matches("pg17\\.\\d+-installed-icu\\d+-builtin-.*"), images.key());
+        assertEquals(database.image, images.key().replaceFirst("-installed-icu\\d+", ""));
     }
 
     @Test

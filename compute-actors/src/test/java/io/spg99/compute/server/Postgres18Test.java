@@ -83,12 +83,11 @@ class Postgres18Test {
     static void stop() throws InterruptedException {
         if (generation != null) {
             assertTrue(generation.stop().orderly());
-            images.close();
         }
         KIT.shutdownTestKit();
     }
 
-    /** A replay deletes these files, so its directory could otherwise never become a spare copy again. */
+    /** Recovery deletes these files, so every start would write them in vain. */
     @Test
     void givenTheImage_thenItHasNoRelationCache() throws Exception {
         try (Stream<Path> files = Files.walk(images.files(database.image))) {

@@ -61,11 +61,11 @@ class ProgramKilledIT {
     /** Longer than any of the five takes. */
     private static final int LATEST_KILL_MILLIS = 700;
 
-    /** Of an image, or of WAL segments on one Safekeeper. */
+    /** The most spare WAL segments of one Safekeeper. */
     private static final int MOST_SPARES = 16;
 
-    /** The name of a copy of an image, or of a Safekeeper's segment to come. */
-    private static final String SPARE = "spare-.*|[0-9]+-.*";
+    /** The name of a Safekeeper's spare segment. */
+    private static final String SPARE = "[0-9]+-.*";
 
     /** A promise of the product. */
     private static final Duration ORPHAN_LIMIT = Duration.ofSeconds(5);
@@ -385,7 +385,7 @@ class ProgramKilledIT {
                 }
                 if (!name.matches(".*/(spare|files/|[.]tls/|[.]spare|[.]readthrough).*")) {
                     found.add(name);
-                } else if (name.endsWith("/spare") || name.endsWith("/files")) {
+                } else if (name.endsWith("/spare")) {
                     spares(path).forEach(found::add);
                 }
             }
@@ -393,9 +393,7 @@ class ProgramKilledIT {
         return found;
     }
 
-    /** Beside the files of an image, or in the Safekeeper's directory of them. */
-    private static List<String> spares(Path path) throws IOException {
-        Path place = path.endsWith("files") ? path.resolveSibling(".").normalize() : path;
+    private static List<String> spares(Path place) throws IOException {
         try (Stream<Path> content = Files.list(place)) {
             List<String> spares = content.map(spare -> spare.getFileName().toString())
                     .filter(name -> name.matches(SPARE))

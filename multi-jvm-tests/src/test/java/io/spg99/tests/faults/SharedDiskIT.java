@@ -38,7 +38,7 @@ class SharedDiskIT {
     private static final long MIB = 1 << 20;
     private static final long SHARE = 16 * MIB;
 
-    /** A second major version has its own programs, base image and spare copies. */
+    /** A second major version has its own programs and base image. */
     private static final long SECOND_VERSION = StockBuilds.TESTED == 17 ? 0 : 110 * MIB;
 
     private static final long DISK = 768 * MIB + 2 * SECOND_VERSION;

@@ -169,7 +169,6 @@ final class RecoveryWorkspace implements AutoCloseable {
         if (!Files.exists(root)) {
             return;
         }
-        images.close();
         try {
             // A seal that is still running must lose all its files at once, and not store a part of them.
             FileTree.delete(Files.move(root, root.resolveSibling(root.getFileName() + "-deleted")));

@@ -18,14 +18,6 @@ public interface BaseFiles {
      */
     void materialize(String image, TimelineBase base, Path pgdata) throws IOException;
 
-    /** Undoes {@link #materialize}, so that {@code pgdata} no longer exists. */
-    void discard(String image, Path pgdata) throws IOException;
-
-    /** Like {@link #discard}, for a caller that somebody waits for. The files may be deleted in the background. */
-    default void discardLater(String image, Path pgdata) throws IOException {
-        discard(image, pgdata);
-    }
-
     /** Frees the path of a directory, for a caller that somebody waits for. The files may be deleted in the background. */
     default void deleteLater(Path directory) throws IOException {
         FileTree.delete(directory);

@@ -331,9 +331,9 @@ public final class Replay implements AutoCloseable {
             try {
                 PostgresProcess.removeRemains(pgdata);
                 if (discardsLater) {
-                    shared.images().discardLater(before.image(), pgdata);
+                    shared.images().deleteLater(pgdata);
                 } else {
-                    shared.images().discard(before.image(), pgdata);
+                    FileTree.delete(pgdata);
                 }
             } finally {
                 if (interrupted) {

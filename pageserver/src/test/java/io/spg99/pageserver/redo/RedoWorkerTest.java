@@ -698,7 +698,7 @@ class RedoWorkerTest {
             }
         } finally {
             server.kill();
-            timelines.images.discard(timelines.images.key(), pgdata);
+            timelines.images.remove(pgdata);
         }
     }
 

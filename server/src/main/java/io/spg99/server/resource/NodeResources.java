@@ -121,7 +121,6 @@ public final class NodeResources implements AutoCloseable {
         requireSameArchitecture(architecture);
         BaseImages images =
                 new BaseImages(builds, user, objects, settings.postgres().resolve("images"));
-        resources.add(images);
         if (!settings.has(NodeRole.COMPUTE) && !settings.has(NodeRole.GENERATION)) {
             return new Storage(builds, user, objects, images, pages, Optional.empty());
         }

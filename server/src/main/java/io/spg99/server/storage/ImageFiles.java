@@ -34,20 +34,6 @@ public final class ImageFiles implements BaseFiles {
     }
 
     @Override
-    public void discard(String image, Path pgdata) throws IOException {
-        images.discard(image, pgdata);
-    }
-
-    @Override
-    public void discardLater(String image, Path pgdata) throws IOException {
-        if (trash.isPresent()) {
-            trash.get().add(pgdata, moved -> discard(image, moved));
-        } else {
-            discard(image, pgdata);
-        }
-    }
-
-    @Override
     public void deleteLater(Path directory) throws IOException {
         if (trash.isPresent()) {
             trash.get().add(directory, FileTree::delete);

@@ -459,6 +459,29 @@ class DatabaseHistoryTest {
     }
 
     @Test
+    void givenALongRecovery_whenNowIsLocatedAgain_thenOnlyNewWalGetsAnotherCheckpoint() {
+        World world = running();
+        world.say(load(2, Duration.ZERO, 0, 0, 0, false, Optional.of(Duration.ofSeconds(5))));
+        world.say(walAt(END));
+        world.database.tell(new Database.Locate(Moment.NOW, answers.getRef()));
+        world.generation.expectMessage(GenerationCommand.Checkpoint.INSTANCE);
+        world.say(new GenerationEvent.Checkpointed(2));
+        locateAt(world, END.plus(208));
+
+        world.database.tell(new Database.Locate(Moment.NOW, answers.getRef()));
+        locateAt(world, END.plus(2 << 20));
+
+        world.database.tell(new Database.Locate(Moment.NOW, answers.getRef()));
+        world.generation.expectMessage(GenerationCommand.Checkpoint.INSTANCE);
+    }
+
+    private void locateAt(World world, Lsn end) {
+        world.expectQuorum(QuorumCommand.Confirm.class).replyTo().tell(Optional.of(walAt(end)));
+        archive(end);
+        answers.expectMessageClass(HistoryReply.Located.class);
+    }
+
+    @Test
     void givenAWriterThatMakesNoCheckpoint_thenNowIsLocatedWithoutOne() {
         World world = locatingNowOnABusyWriter();
 

@@ -7,9 +7,11 @@ import io.spg99.lifecycle.database.context.DatabaseContext;
 import io.spg99.lifecycle.database.message.DatabaseTimer;
 import io.spg99.lifecycle.database.timeline.StorageProgress;
 import io.spg99.lifecycle.model.Moment;
+import io.spg99.postgres.wal.Lsn;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
@@ -21,6 +23,12 @@ public final class FreshCheckpoints {
     /** With a shorter recovery, a seal is no slower if it replays the WAL by itself. */
     private static final Duration LEAST_RECOVERY = Duration.ofSeconds(1);
 
+    /**
+     * Another checkpoint needs this much new WAL. A recovery also has a fixed cost, so an idle template can report a long
+     * one. A checkpoint would then give each of its copies another moment, and they could not share a replay.
+     */
+    private static final long LEAST_NEW_WAL = 1 << 20;
+
     /** A checkpoint syncs nothing, so even a gigabyte of changed buffers takes about this long. */
     private static final Duration LIMIT = Duration.ofSeconds(1);
 
@@ -31,6 +39,9 @@ public final class FreshCheckpoints {
     private final StorageProgress storage;
     private final List<Consumer<Existing>> callers = new ArrayList<>();
 
+    /** The known end of the WAL when the last checkpoint was asked for. */
+    private Optional<Lsn> askedAt = Optional.empty();
+
     public FreshCheckpoints(DatabaseContext actor, Computes computes, StorageProgress storage) {
         this.actor = actor;
         this.computes = computes;
@@ -39,7 +50,10 @@ public final class FreshCheckpoints {
 
     /** Calls {@code then} after the checkpoint, after the limit, or at once if none is needed. */
     public void before(Existing database, Moment moment, Consumer<Existing> then) {
+        Lsn end = storage.known(database).walEnd().orElse(Lsn.ZERO);
+        boolean isNew = askedAt.map(asked -> end.minus(asked) >= LEAST_NEW_WAL).orElse(true);
         boolean needed = moment.equals(Moment.NOW)
+                && (isNew || !callers.isEmpty())
                 && storage.recovery(database)
                         .filter(time -> time.compareTo(LEAST_RECOVERY) >= 0)
                         .isPresent();
@@ -48,6 +62,7 @@ public final class FreshCheckpoints {
             return;
         }
         if (callers.isEmpty()) {
+            askedAt = Optional.of(end);
             computes.tellWriter(GenerationCommand.Checkpoint.INSTANCE);
             actor.timers().start(DatabaseTimer.FRESH_CHECKPOINT, LIMIT);
         }

@@ -31,6 +31,7 @@ public final class PgControl {
     private static final int REDO = 40;
     private static final int TIMELINE = 48;
     private static final int PREVIOUS_TIMELINE = 52;
+    private static final int NEXT_XID = 64;
     private static final int OLDEST_XID = 84;
     private static final int CHECKPOINT_TIME = 104;
     private static final int CHECKPOINT_LENGTH = 88;
@@ -130,6 +131,11 @@ public final class PgControl {
     /** TLI of the last checkpoint. */
     public int timeline() {
         return bytes.getInt(TIMELINE);
+    }
+
+    /** The next transaction ID at the last checkpoint, with its epoch. */
+    public long nextXid() {
+        return bytes.getLong(NEXT_XID);
     }
 
     /** The oldest transaction ID that any row could have at the last checkpoint. */

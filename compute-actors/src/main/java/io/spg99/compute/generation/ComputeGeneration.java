@@ -66,7 +66,8 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
  * This class routes the messages and makes every transition, in {@link #become}. Its parts do the work, each with its
  * own state: {@link ServerMemory} throughout; {@link Startup} and {@link Standby} before the generation serves; {@link ServerMonitor}, {@link CommitProbes},
  * {@link StatementPoller}, {@link LoginSync}, {@link SlotSync}, {@link LimitSync}, {@link JobRunner},
- * {@link DeferredTasks} and {@link Maintenance} while it serves; {@link Shutdown} at its end.
+ * {@link DeferredTasks} and {@link Maintenance} while it serves; {@link Shutdown} at its end. {@link Changes} knows which of
+ * their work is needless.
  */
 public final class ComputeGeneration extends AbstractBehavior<GenerationCommand> {
 
@@ -92,6 +93,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     private final CommitProbes probes;
     private final StatementPoller statements;
     private final LoginSync logins;
+    private final Changes changes;
     private final JobRunner jobs;
     private final SlotSync slots;
     private final LimitSync limits;
@@ -156,13 +158,14 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         this.probes = new CommitProbes(shared, server);
         this.statements = new StatementPoller(shared, server);
         this.logins = new LoginSync(shared, server);
+        this.changes = new Changes(shared, server, logins);
         this.jobs = new JobRunner(shared, server);
         this.slots = new SlotSync(shared, server);
         this.limits = new LimitSync(shared);
         this.deferredTasks = new DeferredTasks(shared, admission, server, monitor, logins);
-        this.maintenance = new Maintenance(shared, server);
+        this.maintenance = new Maintenance(shared, server, changes);
         this.standby = new Standby(shared);
-        this.shutdown = new Shutdown(shared, server, standby, statements, slots);
+        this.shutdown = new Shutdown(shared, server, standby, statements, slots, changes);
         this.startup = new Startup(
                 shared,
                 server,
@@ -287,7 +290,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             case GenerationStepResult.JobsPolled polled -> jobs.onPolled(polled);
             case GenerationStepResult.FinalCommitPrepared prepared ->
                 shutdown.onFinalCommitPrepared(prepared.finalCommit());
-            case GenerationStepResult.Removed removed -> onRemoved(removed.clean());
+            case GenerationStepResult.Removed removed -> onRemoved(removed);
         }
     }
 
@@ -507,6 +510,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
 
     private void serve() {
         timers.cancel(DEADLINE);
+        changes.onServing(startup.recovery());
         monitor.start();
         memory.onServing();
         statements.start();
@@ -551,7 +555,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
 
     private void onLoginsRead(AgentQueries.Logins read) {
         deferredTasks.onLoginStepEnded();
-        logins.onRead(read.batch(), read.subscribed(), read.subscriptions());
+        logins.onRead(read);
     }
 
     private void onLoginStepFailed(String reason) {
@@ -681,10 +685,10 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         }
     }
 
-    private void onRemoved(boolean shutDownCleanly) {
+    private void onRemoved(GenerationStepResult.Removed removed) {
         // A server that was never told to recover has changed nothing, whatever its control file says.
         boolean recovered = startup.hasLaunched() || standby.stream().isPresent();
-        shutdown.onRemoved(shutDownCleanly || !recovered);
+        shutdown.onRemoved(removed.clean() || !recovered, removed.changed());
     }
 
     private Behavior<GenerationCommand> onPostStop() {

@@ -18,6 +18,9 @@ final class DeferredTasks {
     /** The first client is served by then, and no table needs a vacuum sooner. */
     private static final Duration DELAY = Duration.ofSeconds(1);
 
+    /** If the catalog has all logins already, a short wake needs none of the tasks. */
+    private static final Duration DELAY_WITH_SAVED_LOGINS = Duration.ofSeconds(10);
+
     /** How often the tasks are postponed at most while other generations wait to start. */
     private static final int MAX_POSTPONEMENTS = 60;
 
@@ -52,7 +55,8 @@ final class DeferredTasks {
 
     void schedule() {
         pending = true;
-        context.timers().startSingleTimer(Timer.DEFERRED_TASKS, DELAY);
+        context.timers()
+                .startSingleTimer(Timer.DEFERRED_TASKS, logins.saved().isPresent() ? DELAY_WITH_SAVED_LOGINS : DELAY);
     }
 
     /** @param launchedAt orders the tasks in their queue */

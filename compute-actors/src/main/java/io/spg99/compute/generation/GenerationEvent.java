@@ -215,8 +215,8 @@ public sealed interface GenerationEvent extends ComputeMessage {
             implements GenerationEvent {}
 
     /**
-     * Of the roles in {@code scope}, exactly these may log in beside the owner. A generation sends all its logins once,
-     * in batches, and then those that change. Answer: {@link GenerationCommand.LoginsSaved}.
+     * Of the roles in {@code scope}, exactly these may log in beside the owner. A generation that lasts sends all its logins
+     * once, in batches, and then those that change. Answer: {@link GenerationCommand.LoginsSaved}.
      *
      * @param batch counts from 1
      * @param subscribed whether the database has an enabled subscription

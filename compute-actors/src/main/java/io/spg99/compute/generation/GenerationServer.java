@@ -1,6 +1,7 @@
 package io.spg99.compute.generation;
 
 import io.spg99.compute.role.ServerRoles;
+import io.spg99.compute.sql.KeptSession;
 import io.spg99.postgres.PostgresProcess;
 import io.spg99.storage.agent.StoppedBackends;
 import io.spg99.storage.safekeeper.WriterAddress;
@@ -19,6 +20,9 @@ final class GenerationServer {
 
     /** Present from CONFIGURING on. */
     private Optional<WriterAddress> address = Optional.empty();
+
+    /** Present together with the address. */
+    private Optional<KeptSession> session = Optional.empty();
 
     /** Present once the data directory exists. */
     private Optional<ServerRoles> roles = Optional.empty();
@@ -81,6 +85,12 @@ final class GenerationServer {
 
     void acceptsAt(WriterAddress verified) {
         address = Optional.of(verified);
+        session = verified.socket().map(KeptSession::ofAgent);
+    }
+
+    /** The session for short queries. A step that may take long, or that checks whether logins work, opens its own. */
+    KeptSession session() {
+        return session.orElseThrow();
     }
 
     WriterAddress address() {
@@ -97,6 +107,7 @@ final class GenerationServer {
 
     /** Asks for PostgreSQL's fast shutdown, which writes a checkpoint. */
     void stopFast() {
+        session.ifPresent(KeptSession::close);
         process.ifPresent(running -> running.stop(
                 PostgresProcess.Stop.FAST, context.node().settings().stopDeadline()));
     }

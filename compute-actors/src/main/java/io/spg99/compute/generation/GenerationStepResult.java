@@ -47,6 +47,9 @@ sealed interface GenerationStepResult {
 
     record FinalCommitPrepared(FinalCommit finalCommit) implements GenerationStepResult {}
 
-    /** @param clean whether PostgreSQL had shut down cleanly, or was never started */
-    record Removed(boolean clean) implements GenerationStepResult {}
+    /**
+     * @param clean whether PostgreSQL had shut down cleanly, or was never started
+     * @param changed see {@link Changes.Outcome}
+     */
+    record Removed(boolean clean, boolean changed) implements GenerationStepResult {}
 }

@@ -2,15 +2,16 @@ package io.spg99.compute.generation;
 
 import io.spg99.compute.generation.InternalCommand.Timer;
 import io.spg99.compute.role.ServerRoles;
+import io.spg99.compute.server.CleanStops.SavedLogins;
 import io.spg99.compute.server.ComputeNode;
 import io.spg99.compute.spec.GenerationSpec;
+import io.spg99.compute.sql.AgentQueries;
+import io.spg99.compute.sql.KeptSession;
 import io.spg99.compute.sql.LoginReader;
 import io.spg99.compute.sql.LoginReader.Batch;
 import io.spg99.compute.sql.LoginReader.Position;
 import io.spg99.compute.sql.LoginScope;
-import io.spg99.storage.safekeeper.WriterAddress;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 
 /**
@@ -75,11 +76,29 @@ final class LoginSync {
 
     private Duration pause = FIRST_PAUSE;
 
+    /** What {@link #saved} will be when the last page of the current reading is saved. */
+    private Optional<SavedLogins> reading = Optional.empty();
+
+    /** Present if the last thing that the catalog has got from any generation is a reading of all logins. */
+    private Optional<SavedLogins> saved = Optional.empty();
+
+    /** It is true after any failure, because a batch without an answer can reach the catalog at any time. */
+    private boolean inDoubt;
+
     LoginSync(GenerationContext context, GenerationServer server) {
         this.context = context;
         this.spec = context.spec();
         this.node = context.node();
         this.server = server;
+    }
+
+    /** The previous generation has sent all logins, and they have not changed since. */
+    void inherit(SavedLogins previous) {
+        saved = Optional.of(previous);
+    }
+
+    Optional<SavedLogins> saved() {
+        return saved.filter(any -> !inDoubt && server.roles().agreement().isPresent());
     }
 
     /** Reads a batch now, or after the current one. */
@@ -101,11 +120,13 @@ final class LoginSync {
     /** A pause has ended, or the time for the owner's answer has. */
     void onTimer() {
         mayRunWorkers |= sent.isPresent();
+        inDoubt |= sent.isPresent();
         sent = Optional.empty();
         sync();
     }
 
-    void onRead(Batch batch, boolean subscribed, List<String> subscriptions) {
+    void onRead(AgentQueries.Logins read) {
+        Batch batch = read.batch();
         if (context.isEnding()) {
             return;
         }
@@ -116,8 +137,10 @@ final class LoginSync {
             readIfIdle();
             return;
         }
+        saved = Optional.empty();
+        read.version().ifPresent(version -> beginReading(version, read));
         // The next read starts the workers.
-        changed |= subscribed && !mayRunWorkers;
+        changed |= read.subscribed() && !mayRunWorkers;
         sent = Optional.of(batch);
         batches++;
         context.owner()
@@ -126,9 +149,17 @@ final class LoginSync {
                         batch.logins().stream().map(GenerationEvent.Login::of).toList(),
                         batch.scope(),
                         batches,
-                        subscribed,
-                        subscriptions));
+                        read.subscribed(),
+                        read.subscriptions()));
         context.timers().startSingleTimer(Timer.SYNC_LOGINS, ANSWER_LIMIT);
+    }
+
+    /** The first batch of each generation reports the subscriptions and starts their workers, so it must not wait. */
+    private void beginReading(String version, AgentQueries.Logins read) {
+        reading = server.roles()
+                .agreement()
+                .filter(any -> !read.subscribed() && read.subscriptions().isEmpty())
+                .map(shared -> new SavedLogins(version, context.now(), shared));
     }
 
     void onSaved(GenerationCommand.LoginsSaved answer) {
@@ -142,6 +173,8 @@ final class LoginSync {
             if (batch.next().isPresent()) {
                 readNextPage();
             } else {
+                saved = reading;
+                reading = Optional.empty();
                 releaseSessions(batch);
             }
         } else {
@@ -155,6 +188,7 @@ final class LoginSync {
 
     void onFailed(String reason) {
         context.log().info("cannot publish changed logins, so the Gateways may learn of them late: reason={}", reason);
+        inDoubt = true;
         sent = Optional.empty();
         syncLater();
         Duration doubled = pause.multipliedBy(2);
@@ -204,12 +238,12 @@ final class LoginSync {
         repairing = repair;
         repairsLeft -= repair ? 1 : 0;
         boolean workers = mayRunWorkers;
-        WriterAddress address = server.address();
+        KeptSession session = server.session();
         ServerRoles roles = server.roles();
         context.steps()
                 .start(
                         GenerationStep.READ_LOGINS,
                         () -> new GenerationStepResult.LoginsRead(
-                                node.queries().readLogins(spec, address, roles, from, repair, workers)));
+                                node.queries().readLogins(spec, session, roles, from, repair, workers)));
     }
 }

@@ -1,9 +1,7 @@
 package io.spg99.compute.generation;
 
 import io.spg99.compute.generation.InternalCommand.Timer;
-import io.spg99.compute.spec.GenerationSpec;
 import io.spg99.compute.sql.OverdueMaintenance;
-import java.nio.file.Path;
 import java.time.Duration;
 
 /** Runs a generation's {@link OverdueMaintenance}, while the database is idle or as a part of its stop. */
@@ -16,18 +14,20 @@ final class Maintenance {
 
     private final GenerationContext context;
     private final GenerationServer server;
+    private final Changes changes;
 
     /** Whether the coming stop includes maintenance. */
     private boolean wantedAtStop;
 
-    Maintenance(GenerationContext context, GenerationServer server) {
+    Maintenance(GenerationContext context, GenerationServer server, Changes changes) {
         this.context = context;
         this.server = server;
+        this.changes = changes;
     }
 
     void startWhileIdle() {
         if (context.canStart(GenerationStep.MAINTAIN)) {
-            start(GenerationStep.MAINTAIN, OverdueMaintenance.LIMIT);
+            start(GenerationStep.MAINTAIN, changes.sleepWork()::maintainWhileIdle, OverdueMaintenance.LIMIT);
             context.timers().startTimerWithFixedDelay(Timer.REPORT_MAINTENANCE, REPORT_INTERVAL);
         }
     }
@@ -56,21 +56,20 @@ final class Maintenance {
         if (!wantedAtStop || server.process().isEmpty()) {
             return false;
         }
-        start(GenerationStep.MAINTAIN_AT_STOP, STOP_LIMIT);
+        start(GenerationStep.MAINTAIN_AT_STOP, changes.sleepWork()::maintainAtStop, STOP_LIMIT);
         return true;
     }
 
     /** Ends the work that is running, because a client or a handoff needs the server or the time is up. */
     void interrupt() {
         wantedAtStop = false;
+        changes.closeSession();
         context.steps().interrupt(GenerationStep.MAINTAIN);
         context.steps().interrupt(GenerationStep.MAINTAIN_AT_STOP);
     }
 
-    private void start(GenerationStep step, Duration limit) {
-        GenerationSpec spec = context.spec();
-        Path socket = server.address().socket().orElseThrow();
-        context.steps().run(step, () -> OverdueMaintenance.run(spec, socket));
+    private void start(GenerationStep step, GenerationSteps.Work work, Duration limit) {
+        context.steps().run(step, work);
         context.timers().startSingleTimer(Timer.MAINTENANCE_LIMIT, limit);
     }
 }

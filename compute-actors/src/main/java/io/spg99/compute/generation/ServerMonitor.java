@@ -13,6 +13,7 @@ import io.spg99.compute.server.OomScore;
 import io.spg99.compute.server.ServerLogs;
 import io.spg99.compute.server.ServerUsage;
 import io.spg99.compute.spec.GenerationSpec;
+import io.spg99.compute.sql.KeptSession;
 import io.spg99.postgres.wal.Lsn;
 import io.spg99.snapshot.readthrough.ReadThroughFigures;
 import io.spg99.snapshot.readthrough.RelationFile;
@@ -295,14 +296,12 @@ final class ServerMonitor {
     /** Reads the server's statistics for the owner. */
     void measure() {
         if (context.canStart(GenerationStep.MEASURE)) {
-            WriterAddress address = server.address();
+            KeptSession session = server.session();
             context.steps()
                     .start(
                             GenerationStep.MEASURE,
                             () -> new GenerationStepResult.Measured(ServerStatistics.read(
-                                    spec,
-                                    address.socket().orElseThrow(),
-                                    node.files().cacheFigures(spec))));
+                                    spec, session, node.files().cacheFigures(spec))));
         }
     }
 

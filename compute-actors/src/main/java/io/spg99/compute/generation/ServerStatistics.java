@@ -1,11 +1,10 @@
 package io.spg99.compute.generation;
 
 import io.spg99.compute.spec.GenerationSpec;
+import io.spg99.compute.sql.KeptSession;
 import io.spg99.postgres.wal.Lsn;
 import io.spg99.snapshot.readthrough.ReadThroughFigures;
-import io.spg99.storage.agent.AgentSession;
-import java.nio.file.Path;
-import java.sql.Connection;
+import java.io.IOException;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -16,25 +15,25 @@ import java.util.Optional;
 final class ServerStatistics {
 
     /** A server that takes longer is busy, and its clients come first. */
-    private static final int LIMIT_MILLIS = 3_000;
+    private static final Duration LIMIT = Duration.ofSeconds(3);
 
     /**
      * A commit waits for the second fastest of three Safekeepers. PostgreSQL clears their lag when no more WAL is
-     * written.
+     * written. The query calls functions, because a new backend would need many more catalog entries for their views.
      */
     private static final String QUERY = """
-            SELECT d.xact_commit, d.xact_rollback, d.blks_hit, d.blks_read, d.numbackends, pg_current_wal_lsn() - '0/0',
-                (SELECT extract(epoch FROM flush_lag) FROM pg_stat_replication WHERE sync_priority > 0 AND flush_lag IS NOT NULL
-                 ORDER BY flush_lag OFFSET 1 LIMIT 1)
-            FROM pg_stat_database d WHERE d.datname = ?""";
+            SELECT pg_stat_get_db_xact_commit(oid), pg_stat_get_db_xact_rollback(oid), pg_stat_get_db_blocks_hit(oid),
+                pg_stat_get_db_blocks_fetched(oid), pg_stat_get_db_numbackends(oid), pg_current_wal_lsn(),
+                (SELECT date_part('epoch', flush_lag) FROM pg_stat_get_wal_senders()
+                 WHERE sync_priority > 0 AND flush_lag IS NOT NULL ORDER BY flush_lag OFFSET 1 LIMIT 1)
+            FROM pg_database WHERE datname = ?""";
 
     private ServerStatistics() {}
 
     /** Blocks. */
-    static GenerationEvent.Figures read(GenerationSpec spec, Path socket, ReadThroughFigures cache)
-            throws SQLException {
-        try (Connection connection = AgentSession.open(socket, AgentSession.ANSWER_LIMIT)) {
-            connection.setNetworkTimeout(Runnable::run, LIMIT_MILLIS);
+    static GenerationEvent.Figures read(GenerationSpec spec, KeptSession agent, ReadThroughFigures cache)
+            throws IOException, SQLException {
+        return agent.call(LIMIT, connection -> {
             try (PreparedStatement query = connection.prepareStatement(QUERY)) {
                 query.setString(1, spec.databaseName());
                 try (ResultSet row = query.executeQuery()) {
@@ -49,15 +48,15 @@ final class ServerStatistics {
                             row.getLong(1),
                             row.getLong(2),
                             row.getLong(3),
-                            row.getLong(4),
+                            row.getLong(4) - row.getLong(3),
                             row.getInt(5),
-                            new Lsn(row.getBigDecimal(6).longValueExact()),
+                            Lsn.parse(row.getString(6)),
                             commitWait,
                             cache.hits(),
                             cache.misses(),
                             cache.waited());
                 }
             }
-        }
+        });
     }
 }

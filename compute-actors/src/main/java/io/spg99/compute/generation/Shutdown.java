@@ -6,6 +6,7 @@ import io.spg99.compute.server.Trash;
 import io.spg99.compute.spec.GenerationSpec;
 import io.spg99.compute.spec.WalProvider;
 import io.spg99.compute.sql.FinalCommit;
+import io.spg99.compute.sql.SleepWork;
 import io.spg99.postgres.PostgresProcess;
 import io.spg99.storage.safekeeper.WriterAddress;
 import java.time.Duration;
@@ -13,6 +14,7 @@ import java.time.Instant;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.function.Supplier;
 
 /**
  * The end of a generation: stops its server, waits until no step or process runs, removes its files, and sends Ended.
@@ -71,6 +73,7 @@ final class Shutdown {
     private final Standby standby;
     private final StatementPoller statements;
     private final SlotSync slots;
+    private final Changes changes;
 
     /** Present in ENDING. */
     private Optional<Cause> cause = Optional.empty();
@@ -94,7 +97,8 @@ final class Shutdown {
             GenerationServer server,
             Standby standby,
             StatementPoller statements,
-            SlotSync slots) {
+            SlotSync slots,
+            Changes changes) {
         this.context = context;
         this.spec = context.spec();
         this.node = context.node();
@@ -102,6 +106,7 @@ final class Shutdown {
         this.standby = standby;
         this.statements = statements;
         this.slots = slots;
+        this.changes = changes;
     }
 
     void begin(Cause why) {
@@ -121,7 +126,7 @@ final class Shutdown {
 
     /** Starts the step that prepares a serving generation for its stop. */
     void settle(GenerationSteps.Work lastPollOfJobs) {
-        WriterAddress address = server.address();
+        SleepWork work = changes.sleepWork();
         Runnable lastPoll = statements.lastPoll();
         progressReported = context.now();
         Runnable storeSlots = slots.lastStore();
@@ -129,7 +134,7 @@ final class Shutdown {
         context.steps().run(GenerationStep.SETTLE, () -> {
             lastPoll.run();
             progress.run();
-            node.queries().settle(spec, address, progress);
+            work.settle(progress);
             progress.run();
             storeSlots.run();
             progress.run();
@@ -153,6 +158,7 @@ final class Shutdown {
     /** Does nothing if the generation has failed meanwhile, because the server is being stopped already. */
     void stopServerCleanly() {
         if (isRequested()) {
+            changes.closeSession();
             server.stopFast();
         }
     }
@@ -255,7 +261,7 @@ final class Shutdown {
 
     /** No client can read from the crashed server any more, and its files do not hinder the next generation. */
     void onSwept() {
-        sendEnded(false, reason());
+        sendEnded(false, true, reason());
         removeLater();
     }
 
@@ -270,13 +276,13 @@ final class Shutdown {
     }
 
     /** @param clean whether the server has shut down cleanly, or has never changed its files */
-    void onRemoved(boolean clean) {
-        finish(isRequested() && clean, reason());
+    void onRemoved(boolean clean, boolean changed) {
+        finish(isRequested() && clean, changed, reason());
     }
 
     void onRemoveFailed(String failure) {
         context.log().error("generation could not be removed: reason={}", failure);
-        finish(false, reason() + "; the cleanup failed: " + failure);
+        finish(false, true, reason() + "; the cleanup failed: " + failure);
     }
 
     /** Whether Ended was sent and the removal is over, so that the actor can stop. */
@@ -301,25 +307,28 @@ final class Shutdown {
         Optional<FinalCommit> connection = finalCommit;
         Optional<WalProvider.Following> stream = standby.stream();
         boolean mayHaveProcesses = server.mayHaveLeftProcesses();
+        Supplier<Changes.Outcome> conclusion =
+                saveShutdownState && isRequested() ? changes.conclusion() : () -> Changes.Outcome.UNKNOWN;
         return () -> {
+            Changes.Outcome outcome = conclusion.get();
             connection.ifPresent(FinalCommit::close);
             stream.ifPresent(WalProvider.Following::stop);
             boolean clean = node.cleanup().remove(spec, saveShutdownState, mayHaveProcesses);
             standby.releaseHold();
-            return new GenerationStepResult.Removed(clean);
+            return new GenerationStepResult.Removed(clean, outcome.changed());
         };
     }
 
-    private void finish(boolean orderly, String reason) {
+    private void finish(boolean orderly, boolean changed, String reason) {
         cleanup = Cleanup.FINISHED;
         if (!endedSent) {
-            sendEnded(orderly, reason);
+            sendEnded(orderly, changed, reason);
         }
     }
 
-    private void sendEnded(boolean orderly, String reason) {
+    private void sendEnded(boolean orderly, boolean changed, String reason) {
         endedSent = true;
-        context.log().info("generation ended: orderly={} reason={}", orderly, reason);
+        context.log().info("generation ended: orderly={} reason={} changed={}", orderly, reason, changed);
         context.owner().tell(new GenerationEvent.Ended(spec.generation(), orderly, reason, lacksBuild));
     }
 

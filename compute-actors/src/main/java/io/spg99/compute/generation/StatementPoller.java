@@ -4,9 +4,9 @@ import io.spg99.compute.generation.InternalCommand.Timer;
 import io.spg99.compute.server.ComputeNode;
 import io.spg99.compute.spec.GenerationSpec;
 import io.spg99.compute.sql.AgentQueries;
+import io.spg99.compute.sql.KeptSession;
 import io.spg99.compute.statement.StatementFigures;
 import io.spg99.compute.statement.StatementWatch;
-import io.spg99.storage.safekeeper.WriterAddress;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
@@ -75,12 +75,12 @@ final class StatementPoller {
             List<String> ids = toCancel.stream().limit(BATCH_SIZE).toList();
             ids.forEach(toCancel::remove);
             pollRequested = !toCancel.isEmpty();
-            WriterAddress address = server.address();
+            KeptSession session = server.session();
             context.steps()
                     .start(
                             GenerationStep.STATEMENTS,
                             () -> new GenerationStepResult.StatementsPolled(
-                                    node.queries().pollStatements(watch, address, ids)));
+                                    node.queries().pollStatements(watch, session, ids)));
         }
     }
 
@@ -100,9 +100,9 @@ final class StatementPoller {
 
     /** Returns blocking work for a step after which the server may be gone. The work polls once more. */
     Runnable lastPoll() {
-        WriterAddress address = server.address();
+        KeptSession session = server.session();
         return () -> context.self()
-                .tell(new InternalCommand.LastStatements(node.queries().pollStatementsBeforeStop(watch, address)));
+                .tell(new InternalCommand.LastStatements(node.queries().pollStatementsBeforeStop(watch, session)));
     }
 
     void report(List<StatementFigures> executed) {

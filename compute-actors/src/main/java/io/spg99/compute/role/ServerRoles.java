@@ -48,6 +48,9 @@ public final class ServerRoles {
 
     private static final String LOCK_NOT_AVAILABLE = "55P03";
 
+    /** The catalog's answer at a start that had nothing to apply. It has no status if the catalog lacks the database. */
+    public record Agreement(Optional<Status> status) {}
+
     private final Optional<RoleCatalog> catalog;
     private final Server server;
     private final OsUser user;
@@ -69,6 +72,9 @@ public final class ServerRoles {
     private volatile boolean checked;
 
     private volatile boolean hasClosedRoles;
+
+    /** Empty if the catalog has not answered at the start or had something to apply, and after any failure. */
+    private volatile Optional<Agreement> agreement = Optional.of(new Agreement(Optional.empty()));
 
     /** Present from when the tenant's user exists. */
     private Optional<Path> socket = Optional.empty();
@@ -97,11 +103,15 @@ public final class ServerRoles {
     private boolean onAsked(Optional<Map<String, Status>> answer) {
         unanswered = answer.isEmpty();
         Optional<Status> status = answer.map(all -> all.get(server.databaseId()));
+        agreement = answer.map(any -> new Agreement(status))
+                .filter(any -> status.filter(known -> known.isOutdatedOn(server.timeline()))
+                        .isEmpty());
         try {
             tellLibraries(status.map(Status::sharing)
                     .orElse(answer.isPresent() ? SharingLevel.NOTHING : SharingLevel.REPORTS));
             status.ifPresent(this::learn);
         } catch (IOException e) {
+            agreement = Optional.empty();
             LOG.info(
                     "cannot tell a server that it shares roles: database={} reason={}",
                     server.databaseId(),
@@ -120,6 +130,11 @@ public final class ServerRoles {
     /** Whether the server can admit clients as it is. */
     public synchronized boolean isCurrent() {
         return asked.isDone() && !outdated && !unanswered;
+    }
+
+    /** If two generations have equal agreements, the catalog has changed nothing about the roles between their starts. */
+    public Optional<Agreement> agreement() {
+        return agreement.filter(any -> isCurrent());
     }
 
     /** Does what {@link #serve} does, if that needs no wait. Otherwise it returns false. */
@@ -308,6 +323,7 @@ public final class ServerRoles {
 
     /** PostgreSQL's details can quote a row with a password, so only the SQLSTATE is logged. */
     private void onFailure(Exception failure) {
+        agreement = Optional.empty();
         if (failure instanceof SQLException refused && LOCK_NOT_AVAILABLE.equals(refused.getSQLState())) {
             socket().ifPresent(StoppedBackends::resume);
         }

@@ -54,6 +54,7 @@ public class ComputeNode implements AutoCloseable {
             new StartQueue(Math.max(1, Runtime.getRuntime().availableProcessors() / 4));
 
     private final MemoryLedger ledger;
+    private final CleanStops cleanStops = new CleanStops();
     private final CpuSharing cpu = new CpuSharing();
     private final DiskShares disk;
     private final TlsFiles tlsFiles;
@@ -307,6 +308,10 @@ public class ComputeNode implements AutoCloseable {
 
     public StandbyLauncher standbyLauncher() {
         return standbyLauncher;
+    }
+
+    public CleanStops cleanStops() {
+        return cleanStops;
     }
 
     public AgentQueries queries() {

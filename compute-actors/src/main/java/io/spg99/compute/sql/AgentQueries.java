@@ -47,8 +47,12 @@ public record AgentQueries(Function<GenerationSpec, Path> pgdata, boolean counts
     public record Statements(
             List<StatementFigures> executed, List<RunningStatement> running, Map<String, Boolean> cancelled) {}
 
-    /** @param subscribed whether a subscription is enabled */
-    public record Logins(LoginReader.Batch batch, boolean subscribed, List<String> subscriptions) {}
+    /**
+     * @param subscribed whether a subscription is enabled
+     * @param version that of all logins from before the batch was read, if it is their first page
+     */
+    public record Logins(
+            LoginReader.Batch batch, boolean subscribed, List<String> subscriptions, Optional<String> version) {}
 
     /**
      * Applies the managed configuration, and restores or removes the logical slots.
@@ -124,63 +128,57 @@ public record AgentQueries(Function<GenerationSpec, Path> pgdata, boolean counts
     }
 
     /** Cancels the statements with the given ids, then reads which statements run and which were executed. */
-    public Statements pollStatements(StatementWatch watch, WriterAddress writer, List<String> cancel)
-            throws SQLException {
-        try (Connection connection = AgentSession.open(socket(writer), AgentSession.ANSWER_LIMIT)) {
-            connection.setNetworkTimeout(Runnable::run, (int) STATEMENTS_TIMEOUT.toMillis());
+    public Statements pollStatements(StatementWatch watch, KeptSession agent, List<String> cancel)
+            throws IOException, SQLException {
+        return agent.call(STATEMENTS_TIMEOUT, connection -> {
             Map<String, Boolean> cancelled = new HashMap<>();
             for (String id : cancel) {
                 cancelled.put(id, watch.cancel(connection, id));
             }
             List<RunningStatement> running = watch.running(connection);
             return new Statements(countsStatements ? watch.executed(connection) : List.of(), running, cancelled);
-        }
+        });
     }
 
     /** Reads the statistics since the previous poll before the server stops. If that fails, they are lost. */
-    public List<StatementFigures> pollStatementsBeforeStop(StatementWatch watch, WriterAddress writer) {
+    public List<StatementFigures> pollStatementsBeforeStop(StatementWatch watch, KeptSession agent) {
         try {
-            return pollStatements(watch, writer, List.of()).executed();
-        } catch (SQLException e) {
+            return countsStatements ? agent.call(STATEMENTS_TIMEOUT, watch::executed) : List.of();
+        } catch (IOException | SQLException e) {
             LOG.info("cannot read the final statement statistics: reason={}", e.toString());
             return List.of();
         }
     }
 
     /**
-     * Reads the next batch of the server's logins, and starts the workers of enabled subscriptions. Both share a
-     * session, so that a database without subscriptions needs no further one at its wake.
+     * Reads the next batch of the server's logins, and starts the workers of enabled subscriptions.
      *
      * @param repair whether to first restore the access of an owner role that has locked itself out
      * @param mayRunWorkers whether the workers may start already
      */
     public Logins readLogins(
             GenerationSpec spec,
-            WriterAddress writer,
+            KeptSession agent,
             ServerRoles roles,
             LoginReader.Position from,
             boolean repair,
             boolean mayRunWorkers)
             throws IOException, SQLException {
-        Path socket = socket(writer);
-        try (Connection connection = AgentSession.open(socket, AgentSession.ANSWER_LIMIT)) {
+        return agent.call(AgentSession.ANSWER_LIMIT, connection -> {
             if (repair && ManagedConfiguration.apply(connection, spec)) {
                 LOG.info("the owner's ability to log in was restored: database={}", spec.databaseId());
             }
-            LoginReader.Batch batch =
-                    LoginReader.read(connection, pgdata.apply(spec), from, () -> roles.syncChanges(connection, socket));
+            Optional<String> version = from.equals(LoginReader.Position.BEGINNING)
+                    ? Optional.of(LoginReader.version(connection))
+                    : Optional.empty();
+            LoginReader.Batch batch = LoginReader.read(
+                    connection, pgdata.apply(spec), from, () -> roles.syncChanges(connection, agent.socket()));
             return new Logins(
-                    batch, Subscriptions.runIfEnabled(connection, mayRunWorkers), Subscriptions.attached(connection));
-        }
-    }
-
-    /** Prepares a clean stop: at the next start, sequences continue without a gap and the owner role can log in. */
-    public void settle(GenerationSpec spec, WriterAddress writer, Runnable progress) throws IOException, SQLException {
-        Path socket = socket(writer);
-        StopPreparation.run(spec, socket, pgdata.apply(spec), progress);
-        try (Connection connection = AgentSession.open(socket, AgentSession.ANSWER_LIMIT)) {
-            ManagedConfiguration.apply(connection, spec);
-        }
+                    batch,
+                    Subscriptions.runIfEnabled(connection, mayRunWorkers),
+                    Subscriptions.attached(connection),
+                    version);
+        });
     }
 
     /** Prepares for a handoff that may come soon. */

@@ -2,6 +2,7 @@ package io.spg99.compute.sql;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.spg99.storage.agent.AgentStatements;
 import io.spg99.storage.agent.RoleLogin;
 import java.io.IOException;
 import java.io.InputStream;
@@ -46,8 +47,13 @@ public final class LoginReader {
     private static final String NAMED = "AND rolname = ANY (?::name[]) ORDER BY rolname";
     private static final String PAGE = "AND rolname > ?::name ORDER BY rolname LIMIT " + (MAX_PAGE_LOGINS + 1);
 
+    /** A new or changed row has another xmin than the row that it replaces, so the count or the sum changes. */
+    private static final String VERSION = """
+            SELECT concat(count(*), ' ', sum(xmin::text::bigint))
+            FROM (SELECT xmin FROM pg_authid UNION ALL SELECT xmin FROM pg_subscription) every_row""";
+
     /** The sessions' files that a reading of all logins settles, and the roles that they name. */
-    record Settled(List<Path> paths, List<String> roles) {}
+    record ChangeFiles(List<Path> paths, List<String> roles) {}
 
     /** Says what the next batch reads. */
     public sealed interface Position {
@@ -56,12 +62,12 @@ public final class LoginReader {
         Position CHANGES = new Changes();
 
         /** All logins, from the first. */
-        Position BEGINNING = new Page("", new Settled(List.of(), List.of()));
+        Position BEGINNING = new Page("", new ChangeFiles(List.of(), List.of()));
 
         record Changes() implements Position {}
 
         /** @param files the files that existed before the first page was read; the last batch settles them */
-        record Page(String after, Settled files) implements Position {}
+        record Page(String after, ChangeFiles files) implements Position {}
 
         /**
          * The roles that those files name, after the last page. A page cannot say that a session has ended a login which
@@ -99,6 +105,16 @@ public final class LoginReader {
             shared.publish();
         }
         return position instanceof Position.Page ? readAll(connection, files) : readChanges(connection, files);
+    }
+
+    /** Returns a text that changes with every role and every subscription. */
+    static String version(Connection connection) throws SQLException {
+        return AgentStatements.column(connection, VERSION).getFirst();
+    }
+
+    /** Whether a session has left a file that no saved batch has settled. */
+    public static boolean hasUnsentChanges(Path pgdata) throws IOException {
+        return !changeFiles(pgdata).isEmpty();
     }
 
     /** Lets the sessions continue that wait for these files. */
@@ -160,7 +176,7 @@ public final class LoginReader {
         }
         // This name only asks for a comparison of the shared roles.
         roles.remove("");
-        return readPage(connection, "", new Settled(files, List.copyOf(roles)));
+        return readPage(connection, "", new ChangeFiles(files, List.copyOf(roles)));
     }
 
     /** Returns no names if any role may have changed. */
@@ -173,7 +189,7 @@ public final class LoginReader {
         }
     }
 
-    private static Batch readPage(Connection connection, String after, Settled files) throws SQLException {
+    private static Batch readPage(Connection connection, String after, ChangeFiles files) throws SQLException {
         try (PreparedStatement query = connection.prepareStatement(RoleLogin.selectOwn(connection) + PAGE)) {
             query.setString(1, after);
             List<RoleLogin> found = logins(query);

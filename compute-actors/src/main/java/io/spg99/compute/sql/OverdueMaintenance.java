@@ -3,7 +3,6 @@ package io.spg99.compute.sql;
 import io.spg99.base.file.ClassPathText;
 import io.spg99.compute.image.BaseImages;
 import io.spg99.compute.spec.GenerationSpec;
-import io.spg99.storage.agent.AgentSession;
 import io.spg99.storage.agent.QuietSession;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -32,7 +31,7 @@ public final class OverdueMaintenance {
     /** How long maintenance may keep an idle database awake. The rest waits for the next sleep. */
     public static final Duration LIMIT = Duration.ofMinutes(30);
 
-    private static final String OPTIONS = String.join(
+    static final String OPTIONS = String.join(
             " ",
             // The backend ends, and releases its locks, this soon after the agent has closed the connection.
             "-c client_connection_check_interval=10",
@@ -74,9 +73,14 @@ public final class OverdueMaintenance {
 
     private OverdueMaintenance() {}
 
-    /** Blocks until the work is done. An interrupt ends it within some milliseconds. */
-    public static void run(GenerationSpec spec, Path socket) throws IOException, SQLException {
-        Plan plan = plan(spec, socket);
+    /**
+     * Blocks until the work is done, and returns false if there was none. An interrupt ends it within some milliseconds.
+     *
+     * @param tenant a session in the tenant's database, with {@link #OPTIONS}
+     */
+    static boolean run(GenerationSpec spec, KeptSession tenant) throws IOException, SQLException {
+        Path socket = tenant.socket();
+        Plan plan = tenant.call(QUERY_LIMIT, OverdueMaintenance::plan);
         if (plan.agentDatabaseIsOld()) {
             // The server's limit of transaction IDs is that of its oldest database.
             execute(spec, socket, BaseImages.AGENT_DATABASE, List.of("VACUUM (FREEZE)"));
@@ -90,11 +94,11 @@ public final class OverdueMaintenance {
                     spec.databaseId(),
                     plan.commands().size());
         }
+        return plan.agentDatabaseIsOld() || !plan.commands().isEmpty();
     }
 
-    private static Plan plan(GenerationSpec spec, Path socket) throws SQLException {
-        try (Connection connection = AgentSession.open(socket, spec.databaseName(), OPTIONS, QUERY_LIMIT);
-                Statement statement = connection.createStatement();
+    private static Plan plan(Connection connection) throws SQLException {
+        try (Statement statement = connection.createStatement();
                 ResultSet ages = statement.executeQuery(AGES);
                 PreparedStatement overdue = connection.prepareStatement(OVERDUE)) {
             ages.next();

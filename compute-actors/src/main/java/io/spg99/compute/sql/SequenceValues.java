@@ -41,7 +41,8 @@ record SequenceValues(Connection connection, Path pgdata) {
     private static final String LIST = """
             SELECT oid, pg_relation_filepath(oid),
                 format('ALTER SEQUENCE %s OWNER TO %I', oid::regclass, pg_get_userbyid(relowner)),
-                format('SELECT setval(%s, last_value, is_called) FROM %s WHERE log_cnt > 0', oid, oid::regclass)
+                format('SELECT setval(%s, last_value, is_called) FROM %s WHERE log_cnt > 0', oid, oid::regclass),
+                format('SELECT log_cnt FROM %s', oid::regclass)
             FROM pg_class
             WHERE relkind = 'S' AND relpersistence = 'p' AND oid > ?::oid
                 AND oid NOT IN (
@@ -53,34 +54,48 @@ record SequenceValues(Connection connection, Path pgdata) {
      * @param lock  changes nothing, but locks the sequence. Otherwise a value that another session takes between the
      *              read and the write would be given out twice
      * @param write writes the last value, if PostgreSQL has logged a later one
+     * @param read  returns how many values PostgreSQL has logged in advance
      */
-    private record Sequence(long oid, String file, String lock, String write) {}
+    private record Sequence(long oid, String file, String lock, String write, String read) {}
+
+    private record Page(List<Sequence> sequences, boolean wrote) {}
 
     /** Fills the backend's caches, so that {@link #write} is quicker. */
     void prepare() throws SQLException {
         listAfter(0);
     }
 
-    /** @param progress is called after each part of the work */
-    void write(Runnable progress) throws SQLException {
-        List<Sequence> page = writePageAfter(0, progress);
-        while (page.size() == PAGE) {
-            page = writePageAfter(page.getLast().oid(), progress);
+    /**
+     * Returns false if the WAL had all values already. Nothing has then taken a transaction ID.
+     *
+     * @param progress is called after each part of the work
+     */
+    boolean write(Runnable progress) throws SQLException {
+        Page page = writePageAfter(0, progress);
+        boolean wrote = page.wrote();
+        while (page.sequences().size() == PAGE) {
+            page = writePageAfter(page.sequences().getLast().oid(), progress);
+            wrote |= page.wrote();
         }
+        return wrote;
     }
 
-    /** Returns the sequences of the page. */
-    private List<Sequence> writePageAfter(long oid, Runnable progress) throws SQLException {
+    private Page writePageAfter(long oid, Runnable progress) throws SQLException {
+        boolean wrote = false;
         for (int listing = 1; ; listing++) {
             List<Sequence> page = listAfter(oid);
             List<Sequence> used = page.stream().filter(this::mayHaveBeenUsed).toList();
             try {
                 for (int from = 0; from < used.size(); from += BATCH) {
-                    write(used.subList(from, Math.min(used.size(), from + BATCH)));
+                    List<Sequence> ahead = loggedAhead(used.subList(from, Math.min(used.size(), from + BATCH)));
+                    if (!ahead.isEmpty()) {
+                        wrote = true;
+                        write(ahead);
+                    }
                     progress.run();
                 }
                 progress.run();
-                return page;
+                return new Page(page, wrote);
             } catch (SQLException e) {
                 if (listing == LISTINGS || !NAME_IS_GONE.contains(String.valueOf(e.getSQLState()))) {
                     throw e;
@@ -104,10 +119,27 @@ record SequenceValues(Connection connection, Path pgdata) {
             query.setInt(2, PAGE);
             ResultSet rows = query.executeQuery();
             while (rows.next()) {
-                page.add(new Sequence(rows.getLong(1), rows.getString(2), rows.getString(3), rows.getString(4)));
+                page.add(new Sequence(
+                        rows.getLong(1), rows.getString(2), rows.getString(3), rows.getString(4), rows.getString(5)));
             }
         }
         return page;
+    }
+
+    /** The lock for a write takes a transaction ID, and its commit waits for the Safekeepers. A read needs neither. */
+    private List<Sequence> loggedAhead(List<Sequence> batch) throws SQLException {
+        List<Sequence> ahead = new ArrayList<>();
+        try (Statement statement = connection.createStatement()) {
+            statement.execute(batch.stream().map(Sequence::read).collect(Collectors.joining(";")));
+            for (Sequence sequence : batch) {
+                ResultSet row = statement.getResultSet();
+                if (row.next() && row.getLong(1) > 0) {
+                    ahead.add(sequence);
+                }
+                statement.getMoreResults();
+            }
+        }
+        return ahead;
     }
 
     private void write(List<Sequence> batch) throws SQLException {

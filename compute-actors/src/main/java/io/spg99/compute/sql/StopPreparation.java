@@ -1,27 +1,24 @@
 package io.spg99.compute.sql;
 
-import io.spg99.compute.spec.GenerationSpec;
 import io.spg99.storage.agent.AgentSession;
+import io.spg99.storage.agent.AgentStatements;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.Statement;
-import java.time.Duration;
 
-/** What the agent does in the tenant's database before a clean shutdown. */
+/** The statements with which {@link SleepWork} prepares a clean shutdown. Every method blocks. */
 final class StopPreparation {
 
-    /** The limit of each statement. The whole may take longer, as long as it makes progress. */
-    private static final Duration STATEMENT_LIMIT = Duration.ofSeconds(5);
-
     /**
-     * Ends all sessions but the agent's. The shutdown would end them anyway, and until then they could use, lock or drop
-     * sequences. The shutdown would wait for the consumer of a logical slot to confirm all WAL.
+     * All sessions but the agent's, whose role has the ID 10. A new backend would need many more catalog entries for the
+     * view pg_stat_activity than for its function.
      */
-    private static final String END_CLIENTS = """
-            SELECT pg_terminate_backend(pid, %d) FROM pg_stat_activity
+    private static final String CLIENTS = """
+            FROM pg_stat_get_activity(NULL)
             WHERE (backend_type = 'client backend' OR (backend_type = 'walsender' AND datid IS NOT NULL))
-                AND (usename, application_name) IS DISTINCT FROM (current_user, current_setting('application_name'))""";
+                AND (usesysid, application_name) IS DISTINCT FROM (10::oid, '%s')""".formatted(AgentSession.APPLICATION);
+
+    private static final String END_CLIENTS = "SELECT pg_terminate_backend(pid, %d) " + CLIENTS;
 
     /** The wait for each session that is still there after all were told to end. It could still drop a sequence. */
     private static final int CLIENT_END_MILLIS = 500;
@@ -44,28 +41,37 @@ final class StopPreparation {
             END $$""";
 
     private static final String HAS_TEMPORARY_TABLES =
-            "SELECT FROM pg_class WHERE relpersistence = 't' AND relkind = 'r' LIMIT 1";
+            "SELECT 1 FROM pg_class WHERE relpersistence = 't' AND relkind = 'r' LIMIT 1";
 
     private StopPreparation() {}
 
     /**
-     * Ends the clients' sessions, writes the values of the sequences, and drops orphaned temporary tables. Blocks.
+     * The shutdown would end the clients anyway, and until then they could use, lock or drop sequences. It would also wait
+     * for the consumer of a logical slot to confirm all WAL.
+     */
+    static void endClients(Connection agent) throws SQLException {
+        if (!AgentStatements.column(agent, END_CLIENTS.formatted(0)).isEmpty()) {
+            AgentStatements.execute(agent, END_CLIENTS.formatted(CLIENT_END_MILLIS));
+        }
+    }
+
+    /** A session that is not listed any more has ended its transaction and reported its statistics. */
+    static boolean hasClients(Connection agent) throws SQLException {
+        return !AgentStatements.column(agent, "SELECT pid " + CLIENTS).isEmpty();
+    }
+
+    /**
+     * Writes the values of the sequences, and drops orphaned temporary tables. Returns false if there were none of either.
      *
+     * @param tenant a session in the tenant's database, whose lock timeout lets the transactions of ended sessions roll back
      * @param progress is called after each part of the work
      */
-    static void run(GenerationSpec spec, Path socket, Path pgdata, Runnable progress) throws SQLException {
-        // The lock timeout lets the transactions of ended sessions roll back.
-        String options = "-c lock_timeout=1000 -c client_min_messages=error";
-        try (Connection connection =
-                        AgentSession.open(socket, spec.databaseName(), options, AgentSession.ANSWER_LIMIT);
-                Statement statement = connection.createStatement()) {
-            connection.setNetworkTimeout(Runnable::run, (int) STATEMENT_LIMIT.toMillis());
-            statement.execute(END_CLIENTS.formatted(0));
-            statement.execute(END_CLIENTS.formatted(CLIENT_END_MILLIS));
-            new SequenceValues(connection, pgdata).write(progress);
-            if (statement.executeQuery(HAS_TEMPORARY_TABLES).next()) {
-                statement.execute(DROP_ORPHANS);
-            }
+    static boolean run(Connection tenant, Path pgdata, Runnable progress) throws SQLException {
+        boolean wrote = new SequenceValues(tenant, pgdata).write(progress);
+        if (AgentStatements.column(tenant, HAS_TEMPORARY_TABLES).isEmpty()) {
+            return wrote;
         }
+        AgentStatements.execute(tenant, DROP_ORPHANS);
+        return true;
     }
 }

@@ -1,6 +1,7 @@
 package io.spg99.tests.control;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.harness.DevProcess;
 import io.spg99.harness.client.ApiClient;
@@ -14,6 +15,8 @@ import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.ArrayList;
+import java.util.List;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -105,6 +108,37 @@ class SleepIT {
         api.stop("demo", NAME);
 
         run(forEachSequence("ASSERT nextval('s' || i) = CASE i % 100 WHEN 0 THEN 3 ELSE 2 END, 's' || i"));
+    }
+
+    @Test
+    void givenCyclesOfOneStatement_thenThePlatformAddsOneSessionToAReadAndTwoToAWrite() throws SQLException {
+        run("CREATE TABLE counter AS SELECT 0 AS n");
+        api.call("PATCH", "/v2/tenants/demo/dbs/" + NAME, "{\"idle_timeout\":\"1s\"}");
+        String sessions = "(SELECT sum(sessions) FROM pg_stat_database)";
+
+        awaitCycleWith(2, "SELECT " + sessions + " FROM counter");
+        awaitCycleWith(3, "UPDATE counter SET n = n + 1 RETURNING " + sessions);
+    }
+
+    /** The first cycles complete what the creation has left, and on a busy machine a session can close too early. */
+    private void awaitCycleWith(long expected, String statement) throws SQLException {
+        List<Long> sessions = new ArrayList<>();
+        long before = sessionsAtNextWake(statement);
+        while (!sessions.contains(expected)) {
+            assertTrue(sessions.size() < 10, "sessions of each cycle: " + sessions);
+            long after = sessionsAtNextWake(statement);
+            sessions.add(after - before);
+            before = after;
+        }
+    }
+
+    private long sessionsAtNextWake(String statement) throws SQLException {
+        api.awaitDatabase(
+                "demo",
+                NAME,
+                WaitLimits.HANG,
+                view -> view.path("state").asText().equals("stopped"));
+        return Long.parseLong(ask(statement));
     }
 
     /** The commits keep each transaction within the lock table. */

@@ -46,10 +46,12 @@ final class ActorCode {
             // Their actors call the methods that wait only in blocking steps.
             "Follower",
             "JobRun",
+            "KeptSession",
             "OlderWal",
             "ReplayMonitor",
             "ReplicaServer",
             "ServerRoles",
+            "SleepWork",
             "SlotStore",
             "StatementWatch",
             // It holds the services of a whole node, which have threads of their own.

@@ -444,6 +444,8 @@ public final class TimelineProtocol {
             asker.tell(new SafekeeperReply.UnknownTimeline(id, timeline));
             return;
         }
+        // Every wake needs a promise, so only one that cuts a writer off is worth a line.
+        Level level = follower.isStreaming() ? Level.INFO : Level.DEBUG;
         makeWay(open, promise.generation());
         try {
             // A lineage that was stored uncut may be too long for the answer.
@@ -453,7 +455,8 @@ public final class TimelineProtocol {
             if (before != view.promised()) {
                 tidySoon();
                 tellSuperseded(asker, before, view.promised());
-                logger().info(
+                logger().atLevel(level)
+                        .log(
                                 "timeline={} safekeeper={} promised {} -> {}, flushed={}",
                                 timeline,
                                 id,

@@ -23,9 +23,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A timeline's directory: the file {@code control}, and segment files with PostgreSQL's names. A new segment is a
- * preallocated spare, or a sparse file if there is no spare or the WAL arrives in bulk. When its generation has ended, it shrinks to the bytes
- * written, because each start begins a segment file and must not cost a whole segment permanently.
+ * A timeline's directory: the file {@code control}, and segment files with PostgreSQL's names. Most generations write
+ * little, so each begins in a short file, and moves into a preallocated spare when it outgrows that. A later segment is
+ * a spare, or a sparse file if there is no spare or the WAL arrives in bulk. When its generation has ended, a file
+ * shrinks to the bytes written, because each start begins a segment file and must not cost a whole segment permanently.
  */
 public final class FileWalDisk implements WalDisk {
 
@@ -33,8 +34,8 @@ public final class FileWalDisk implements WalDisk {
 
     private static final String CONTROL = "control";
 
-    /** The suffix of a shrunken file that is about to replace a segment's file. */
-    private static final String SMALLER = ".smaller";
+    /** The suffix of a copy that is about to replace a segment's file. */
+    private static final String DRAFT = ".smaller";
 
     private static final int BLOCK = 4096;
 
@@ -46,6 +47,15 @@ public final class FileWalDisk implements WalDisk {
      * its zeros would double what the disk must write.
      */
     static final int BULK_BYTES = 32 << 10;
+
+    /**
+     * A generation's first file begins with this many zeros, so that the syncs of its first commits write no metadata.
+     * That is room for some hundred small commits.
+     */
+    static final int SHORT_BYTES = 128 << 10;
+
+    /** A file that has a hole before {@code from}, and ends at {@code to}. */
+    private record ShortFile(SegmentId segment, int from, int to) {}
 
     private final Path directory;
     private final int segmentSize;
@@ -65,7 +75,10 @@ public final class FileWalDisk implements WalDisk {
 
     private long recentSyncs;
 
-    /** The newest file, if it was left sparse for bulk WAL. Nothing was ever written from {@link #sparseFrom} on. */
+    /** The newest file, if its generation has begun in it and has not outgrown it. */
+    private @Nullable ShortFile begun;
+
+    /** The newest file, if it was left sparse. Nothing was ever written from {@link #sparseFrom} on. */
     private @Nullable SegmentId sparse;
 
     private int sparseFrom;
@@ -151,6 +164,12 @@ public final class FileWalDisk implements WalDisk {
     @Override
     public void write(SegmentId segment, int offset, ByteBuffer bytes) throws IOException {
         FileChannel channel = writable(segment, offset);
+        ShortFile file = begun;
+        if (file != null
+                && file.segment().equals(segment)
+                && (offset < file.from() || offset + bytes.remaining() > file.to())) {
+            channel = grow(file, channel);
+        }
         changed.add(channel);
         recentBytes += bytes.remaining();
         if (segment.equals(sparse)) {
@@ -176,7 +195,7 @@ public final class FileWalDisk implements WalDisk {
         }
         for (Path file : FileTree.children(directory)) {
             Optional<SegmentId> segment = WalSegmentName.parse(
-                            file.getFileName().toString().replace(SMALLER, ""), segmentSize)
+                            file.getFileName().toString().replace(DRAFT, ""), segmentSize)
                     .map(parsed -> new SegmentId(parsed.generation(), parsed.number()));
             if (segment.filter(old -> old.number() < number).isPresent()) {
                 Files.deleteIfExists(file);
@@ -191,34 +210,35 @@ public final class FileWalDisk implements WalDisk {
         if (small || !Files.exists(file) || (to < segmentSize && Files.size(file) <= to)) {
             return;
         }
-        FileChannel open = channels.remove(segment);
-        if (open != null) {
-            try (open) {
-                syncIfChanged(open);
-            }
+        closeFile(segment);
+        if (begun != null && begun.segment().equals(segment)) {
+            begun = null;
         }
-        Path smaller = directory.resolve(file.getFileName() + SMALLER);
+        Path draft = draft(segment);
+        Files.deleteIfExists(draft);
+        // Only a file of full length can have been a spare, which has zeros in place of a hole before its WAL.
+        if (from < BLOCK || Files.size(file) < segmentSize) {
+            try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
+                channel.truncate(to);
+            }
+            return;
+        }
         try {
-            copy(file, smaller, from, to);
+            copy(file, draft, from, to);
         } catch (IOException e) {
             // The disk may be full. The only loss is the space that is not freed.
             LOG.info("cannot shrink a WAL segment: file={} reason={}", file, e.toString());
-            Files.deleteIfExists(smaller);
+            Files.deleteIfExists(draft);
             return;
         }
-        Files.move(smaller, file, StandardCopyOption.ATOMIC_MOVE);
         // Later writes go to the new file, so its name must be durable.
-        DurableFiles.sync(directory);
+        DurableFiles.rename(draft, file);
     }
 
-    /** The rest of the new file is a hole. */
+    /** Copies bytes to the same position in another file, and syncs that. The rest of a new file is a hole. */
     private static void copy(Path from, Path to, long position, long end) throws IOException {
         try (FileChannel source = FileChannel.open(from, StandardOpenOption.READ);
-                FileChannel target = FileChannel.open(
-                        to,
-                        StandardOpenOption.CREATE,
-                        StandardOpenOption.TRUNCATE_EXISTING,
-                        StandardOpenOption.WRITE)) {
+                FileChannel target = FileChannel.open(to, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
             long next = position;
             target.position(next);
             while (next < end) {
@@ -240,26 +260,79 @@ public final class FileWalDisk implements WalDisk {
         closeEldest();
         Path file = path(segment);
         if (!Files.exists(file)) {
-            namesChanged = true;
-            // A timeline's first file gets only the few bytes of its base, and never grows.
-            boolean first = !Files.exists(directory.resolve(CONTROL));
-            boolean bulk = offset == 0 && recentBytes >= segmentSize && recentBytes >= recentSyncs * BULK_BYTES;
-            recentBytes = 0;
-            recentSyncs = 0;
-            sparse = bulk ? segment : null;
-            sparseFrom = 0;
-            if (first) {
-                Files.createFile(file);
-            } else if (bulk || !spares.take(segmentSize, file, offset == 0)) {
-                try (FileChannel empty =
-                        FileChannel.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
-                    empty.write(ByteBuffer.allocate(1), segmentSize - 1L);
-                }
-            }
+            create(segment, offset);
         }
         FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE);
         channels.put(segment, channel);
         return channel;
+    }
+
+    private void create(SegmentId segment, int offset) throws IOException {
+        Path file = path(segment);
+        namesChanged = true;
+        boolean bulk = offset == 0 && recentBytes >= segmentSize && recentBytes >= recentSyncs * BULK_BYTES;
+        recentBytes = 0;
+        recentSyncs = 0;
+        sparse = bulk ? segment : null;
+        sparseFrom = 0;
+        begun = null;
+        if (!Files.exists(directory.resolve(CONTROL))) {
+            // A timeline's first file gets only the few bytes of its base, and never grows.
+            Files.createFile(file);
+        } else if (offset > 0 && freeSpace() == FreeSpace.Level.ENOUGH) {
+            // Only the beginning of a generation lies within a segment.
+            int from = offset - offset % BLOCK;
+            ShortFile next = new ShortFile(segment, from, Math.min(segmentSize, from + SHORT_BYTES));
+            try (FileChannel empty = FileChannel.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
+                SpareSegments.writeZeros(empty, next.from(), next.to());
+            }
+            begun = next;
+            spares.refillAfterStarts(segmentSize);
+        } else if (bulk || !spares.take(segmentSize, file, offset == 0)) {
+            try (FileChannel empty = FileChannel.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
+                extend(empty);
+            }
+        }
+    }
+
+    /**
+     * Gives a short file its full length, in a spare if there is one. The spare is synced before it gets the name, so
+     * after a crash the name leads to all synced WAL in either file.
+     *
+     * @return the channel for further writes
+     */
+    private FileChannel grow(ShortFile file, FileChannel channel) throws IOException {
+        begun = null;
+        SegmentId segment = file.segment();
+        Path draft = draft(segment);
+        if (!spares.take(segmentSize, draft, false)) {
+            extend(channel);
+            sparse = segment;
+            sparseFrom = file.to();
+            return channel;
+        }
+        copy(path(segment), draft, file.from(), file.to());
+        changed.remove(channel);
+        closeFile(segment);
+        Files.move(draft, path(segment), StandardCopyOption.ATOMIC_MOVE);
+        namesChanged = true;
+        return writable(segment, file.from());
+    }
+
+    /** A sync need not store a new length then. */
+    private void extend(FileChannel channel) throws IOException {
+        if (channel.size() < segmentSize) {
+            channel.write(ByteBuffer.allocate(1), segmentSize - 1L);
+        }
+    }
+
+    private void closeFile(SegmentId segment) throws IOException {
+        FileChannel open = channels.remove(segment);
+        if (open != null) {
+            try (open) {
+                syncIfChanged(open);
+            }
+        }
     }
 
     private void closeEldest() throws IOException {
@@ -286,7 +359,7 @@ public final class FileWalDisk implements WalDisk {
         }
     }
 
-    /** Small commits have followed the bulk. Each of their syncs would also write metadata while the file has a hole. */
+    /** Small commits go into a sparse file. Each of their syncs would also write metadata while the file has a hole. */
     private void fillSparse() throws IOException {
         SegmentId segment = sparse;
         sparse = null;
@@ -326,6 +399,11 @@ public final class FileWalDisk implements WalDisk {
 
     private Path path(SegmentId segment) {
         return directory.resolve(WalSegmentName.of(segment.generation(), segment.number(), segmentSize));
+    }
+
+    private Path draft(SegmentId segment) {
+        Path file = path(segment);
+        return file.resolveSibling(file.getFileName() + DRAFT);
     }
 
     /** Closes the files, because thousands of timelines sleep on one Safekeeper. */

@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class SpareSegments implements Closeable {
 
-    /** The number of spares. A starting generation needs one, and the others serve other timelines and fast writers. */
+    /** The number of spares. Each busy generation needs one, and a fast writer needs several. */
     private static final int KEPT = 4;
 
     /**
@@ -70,8 +70,8 @@ public final class SpareSegments implements Closeable {
     /**
      * Gives a spare segment of that size the name {@code target}, which must not exist.
      *
-     * @param filled the writer has filled the previous segment, so it will probably need more. A starting writer may
-     *     never write anything
+     * @param filled the writer has filled the previous segment, so it will probably need more. A writer in its
+     *     first segment may never need another
      * @return false if there is none
      */
     boolean take(int size, Path target, boolean filled) throws IOException {
@@ -87,9 +87,14 @@ public final class SpareSegments implements Closeable {
         if (filled) {
             order(size, left < ENOUGH ? Duration.ZERO : DELAY);
         } else {
-            afterStarts.then(() -> order(size, Duration.ZERO));
+            refillAfterStarts(size);
         }
         return taken;
+    }
+
+    /** Makes the missing spares of that size, once no generation has started for a moment. */
+    void refillAfterStarts(int size) {
+        afterStarts.then(() -> order(size, Duration.ZERO));
     }
 
     /** The spares are on the same disk as the timelines. */

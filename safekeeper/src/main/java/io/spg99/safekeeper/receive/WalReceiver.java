@@ -25,6 +25,7 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * Follows the writer of one generation on its own thread, until it is stopped or a higher generation is promised. It
@@ -281,7 +282,14 @@ public final class WalReceiver {
             beginWork();
             connection.status(from);
             endWork();
-            LOG.info("timeline={} safekeeper={} follows generation={} from {}", timeline, self.id(), generation, from);
+            // Every wake passes here, so only the end of a logged problem is worth a line.
+            LOG.atLevel(lastTrouble.isEmpty() ? Level.DEBUG : Level.INFO)
+                    .log(
+                            "timeline={} safekeeper={} follows generation={} from {}",
+                            timeline,
+                            self.id(),
+                            generation,
+                            from);
             listener.following(this, true);
             stream(connection);
         } finally {

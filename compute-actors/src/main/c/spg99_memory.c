@@ -23,7 +23,7 @@
 
 #include "spg99_postgres.h"
 
-/* The programs that start PostgreSQL, such as setpriv, load this library too, and have none of these symbols. */
+/* The programs that PostgreSQL starts inherit LD_PRELOAD, load this library too, and have none of these symbols. */
 #pragma weak CritSectionCount
 #pragma weak DefineCustomIntVariable
 #pragma weak GetAuthenticatedUserId

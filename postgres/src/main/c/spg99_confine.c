@@ -1,9 +1,12 @@
 /*
  * Runs a program under Landlock, so that it and all its children can open only the given paths. It needs no privilege.
  *
- *    spg99_confine RULE... -- PROGRAM ARGUMENT...
+ *    spg99_confine [--server PARENT USER DIRECTORY] [--unconfined] RULE... -- PROGRAM ARGUMENT...
  *    spg99_confine --probe DIRECTORY    prints the kernel's Landlock ABI, or 0 if Landlock does not work there
  *
+ *    --server      first begins a session, becomes USER (UID:GID, or - for no change), enters DIRECTORY, and asks for
+ *                  SIGQUIT at the end of its parent, which has the process ID PARENT
+ *    --unconfined  applies no Landlock, and takes no rule for a path
  *    r:PATH        read and execute
  *    w:PATH        read, write, and connect to Unix sockets; symbolic links, pipes and devices cannot be created
  *    s:PATH        connect to Unix sockets
@@ -15,6 +18,8 @@
 #define _GNU_SOURCE
 #include <err.h>
 #include <fcntl.h>
+#include <grp.h>
+#include <signal.h>
 #include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -57,7 +62,7 @@
 
 static long abi;
 static uint64_t handled; /* the rights that this kernel can refuse */
-static int ruleset;
+static int ruleset = -1;
 
 static bool
 create_ruleset(void)
@@ -104,14 +109,16 @@ allow(const char *path, uint64_t rights)
 static bool
 apply(char *rule)
 {
+    if (strncmp(rule, "e:", 2) == 0)
+        return putenv(rule + 2) == 0;
+    if (ruleset < 0)
+        errx(2, "--unconfined takes no rule for a path: %s", rule);
     if (strncmp(rule, "r:", 2) == 0)
         return allow(rule + 2, READING);
     if (strncmp(rule, "w:", 2) == 0)
         return allow(rule + 2, WRITING);
     if (strncmp(rule, "s:", 2) == 0)
         return allow(rule + 2, RESOLVE_UNIX);
-    if (strncmp(rule, "e:", 2) == 0)
-        return putenv(rule + 2) == 0;
     errx(2, "this is not a rule: %s", rule);
 }
 
@@ -131,14 +138,57 @@ probe(const char *directory)
     return 0;
 }
 
+static void
+become_user(const char *user)
+{
+    char *end;
+    uid_t uid = (uid_t) strtoul(user, &end, 10);
+    gid_t gid = 0;
+
+    if (*end == ':')
+        gid = (gid_t) strtoul(end + 1, &end, 10);
+    if (uid == 0 || strchr(user, ':') == NULL || *end != '\0')
+        errx(2, "this is not the UID:GID of an ordinary user: %s", user);
+    if (setgroups(0, NULL) != 0 || setresgid(gid, gid, gid) != 0 || setresuid(uid, uid, uid) != 0)
+        err(1, "cannot become the user %s", user);
+}
+
+static void
+become_server(const char *parent, const char *user, const char *directory)
+{
+    if (setsid() < 0)
+        err(1, "cannot begin a session");
+    if (strcmp(user, "-") != 0)
+        become_user(user);
+    /* A change of the user clears this request, so it must come later. */
+    if (prctl(PR_SET_PDEATHSIG, (long) SIGQUIT, 0L, 0L, 0L) != 0)
+        err(1, "cannot ask for a signal at the end of the parent");
+    /* A parent that has ended before the request causes no signal. */
+    if (getppid() != strtol(parent, NULL, 10))
+        errx(1, "the parent process %s has ended", parent);
+    if (chdir(directory) != 0)
+        err(1, "cannot enter %s", directory);
+}
+
 int
 main(int count, char **words)
 {
     int next = 1;
+    bool confined = true;
 
     if (count == 3 && strcmp(words[1], "--probe") == 0)
         return probe(words[2]);
-    if (!create_ruleset())
+    if (count > 4 && strcmp(words[1], "--server") == 0)
+    {
+        become_server(words[2], words[3], words[4]);
+        next = 5;
+    }
+    if (next < count && strcmp(words[next], "--unconfined") == 0)
+    {
+        confined = false;
+        next++;
+    }
+    if (confined && !create_ruleset())
         err(1, "Landlock is not available");
     for (; next < count && strcmp(words[next], "--") != 0; next++)
     {
@@ -146,8 +196,8 @@ main(int count, char **words)
             err(1, "cannot apply the rule %s", words[next]);
     }
     if (next + 1 >= count)
-        errx(2, "usage: spg99_confine RULE... -- PROGRAM ARGUMENT...");
-    if (!restrict_self())
+        errx(2, "usage: spg99_confine [OPTION...] RULE... -- PROGRAM ARGUMENT...");
+    if (confined && !restrict_self())
         err(1, "cannot apply Landlock");
     execv(words[next + 1], words + next + 1);
     err(1, "cannot run %s", words[next + 1]);

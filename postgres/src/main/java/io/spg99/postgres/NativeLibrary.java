@@ -8,6 +8,8 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HexFormat;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
 
 /** Copies the platform's native libraries and programs from the class path to disk. */
@@ -18,6 +20,9 @@ public final class NativeLibrary {
      * words that begin with a dollar sign.
      */
     private static final Pattern PLAIN = Pattern.compile("[^\\s:$]+");
+
+    /** The digest of each resource, because every start of a server asks for some of them. */
+    private static final Map<String, String> DIGESTS = new ConcurrentHashMap<>();
 
     private NativeLibrary() {}
 
@@ -50,11 +55,16 @@ public final class NativeLibrary {
 
     /** Does the same with the library for the servers of this major version. */
     public static Path install(String name, PostgresMajor major, Path directory) throws IOException {
-        byte[] content = read(name, major);
-        Path library = directory.toAbsolutePath().resolve(name + "-" + digest(content) + ".so");
+        String resource = resource(name, major);
+        String digest = DIGESTS.get(resource);
+        if (digest == null) {
+            digest = digest(read(name, major));
+            DIGESTS.put(resource, digest);
+        }
+        Path library = directory.toAbsolutePath().resolve(name + "-" + digest + ".so");
         if (!Files.exists(library)) {
             FileTree.makeParentOpen(library);
-            DurableFiles.writeShared(library, content, "rwxr-xr-x");
+            DurableFiles.writeShared(library, read(name, major), "rwxr-xr-x");
         }
         return library;
     }

@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.slf4j.Logger;
@@ -25,7 +25,7 @@ final class ParentDeath {
     private static final Logger LOG = LoggerFactory.getLogger(ParentDeath.class);
 
     /** The permanent thread that starts the processes. */
-    static final ScheduledExecutorService SPAWNER = Executors.newSingleThreadScheduledExecutor(
+    private static final ExecutorService SPAWNER = Executors.newSingleThreadExecutor(
             task -> Thread.ofPlatform().name("postgres-spawner").daemon().unstarted(task));
 
     /** A start takes milliseconds, unless the disk of a program hangs. */

@@ -34,9 +34,8 @@ import org.slf4j.LoggerFactory;
  * One running PostgreSQL server over one data directory.
  *
  * <p>The server never outlives this JVM. The kernel sends the postmaster SIGQUIT (immediate shutdown) when the thread
- * that started it ends, so the permanent thread of {@link ParentDeath} starts all servers. Where
- * {@code setpriv --pdeathsig} is missing, a small watchdog shell sends the signal instead. The server runs in a session
- * of its own, so that Ctrl-C in a terminal reaches only the JVM.
+ * that started it ends, so the permanent thread of {@link ParentDeath} starts all servers. The server runs in a
+ * session of its own, so that Ctrl-C in a terminal reaches only the JVM.
  */
 public final class PostgresProcess {
 
@@ -72,7 +71,7 @@ public final class PostgresProcess {
      * @param settings override postgresql.conf; every user of this machine can see them, so they must hold no secret
      * @param held the server allocates its shared memory and waits for {@link #proceed}; it must load the guard library
      * @param log gets each line of the server's log, on a thread of its own
-     * @param wrapper a command that gets the server's command as further arguments and executes it; may be empty
+     * @param rules the paths that the server may use, as {@code spg99_confine} takes them; empty if it is not confined
      */
     public record Launch(
             PostgresBinaries binaries,
@@ -82,14 +81,14 @@ public final class PostgresProcess {
             Map<String, String> settings,
             boolean held,
             Consumer<String> log,
-            List<String> wrapper) {
+            List<String> rules) {
         public Launch {
             environment = Map.copyOf(environment);
             settings = Map.copyOf(settings);
-            wrapper = List.copyOf(wrapper);
+            rules = List.copyOf(rules);
         }
 
-        /** Creates a launch without a wrapper. */
+        /** Creates a launch that is not confined. */
         public Launch(
                 PostgresBinaries binaries,
                 OsUser user,
@@ -150,25 +149,17 @@ public final class PostgresProcess {
      * @throws IOException if no process could be started
      */
     public static PostgresProcess start(Launch launch) throws IOException {
-        return start(launch, ParentDeath.isSupported());
-    }
-
-    static PostgresProcess start(Launch launch, boolean parentDeathSignal) throws IOException {
-        Process process = Launchers.run(
-                launch.user(), parentDeathSignal, launch.dataDirectory(), launch.environment(), command(launch));
+        Process process = ServerLauncher.run(launch, command(launch));
         PostgresProcess server = new PostgresProcess(launch, process);
         if (!launch.held()) {
             process.getOutputStream().close();
         }
         Thread.ofPlatform().name("postgres-log-" + process.pid()).daemon().start(server::readLog);
-        if (!parentDeathSignal) {
-            server.watch();
-        }
         return server;
     }
 
     private static List<String> command(Launch launch) {
-        List<String> command = new ArrayList<>(launch.wrapper());
+        List<String> command = new ArrayList<>();
         command.add(launch.binaries().program("postgres").toString());
         command.add("-D");
         command.add(launch.dataDirectory().toString());
@@ -580,28 +571,6 @@ public final class PostgresProcess {
         } catch (RuntimeException e) {
             LOG.warn("log sink failed: pid={}", pid(), e);
         }
-    }
-
-    /** Starts the shell that replaces the parent-death signal. Its input is closed when this JVM ends. */
-    private void watch() throws IOException {
-        String script = "trap '' INT HUP TERM; if read -r word; then exit 0; fi; kill -QUIT \"$0\"";
-        List<String> command = new ArrayList<>();
-        Programs.find("setsid").ifPresent(program -> command.add(program.toString()));
-        command.addAll(List.of("/bin/sh", "-c", script, Long.toString(pid())));
-        ProcessBuilder builder = new ProcessBuilder(command)
-                .directory(Path.of("/").toFile())
-                .redirectOutput(ProcessBuilder.Redirect.DISCARD)
-                .redirectError(ProcessBuilder.Redirect.DISCARD);
-        builder.environment().clear();
-        Process watchdog = builder.start();
-        process.onExit().thenRun(() -> {
-            // A line before the end of input tells the watchdog that the server is gone and its pid may be reused.
-            try (OutputStream out = watchdog.getOutputStream()) {
-                out.write("ended\n".getBytes(StandardCharsets.US_ASCII));
-            } catch (IOException e) {
-                LOG.debug("watchdog is gone already: pid={}", watchdog.pid(), e);
-            }
-        });
     }
 
     /** The programs that this server runs. */

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 
-/** A program that owns a PostgreSQL server and is killed by a test: {@code <binaries> <run directory> <signal|watchdog>}. */
+/** A program that owns a PostgreSQL server and is killed by a test: {@code <binaries> <run directory>}. */
 final class OwnerMain {
 
     private OwnerMain() {}
@@ -22,22 +22,14 @@ final class OwnerMain {
                 PostgresProcess.environment(),
                 "",
                 Duration.ofMinutes(1));
-        PostgresProcess server = PostgresProcess.start(
-                new PostgresProcess.Launch(
-                        binaries,
-                        user,
-                        pgdata,
-                        Map.of(),
-                        Map.of(
-                                "listen_addresses",
-                                "",
-                                "unix_socket_directories",
-                                ".",
-                                "dynamic_shared_memory_type",
-                                "mmap"),
-                        false,
-                        System.err::println),
-                arguments[2].equals("signal"));
+        PostgresProcess server = PostgresProcess.start(new PostgresProcess.Launch(
+                binaries,
+                user,
+                pgdata,
+                Map.of(),
+                Map.of("listen_addresses", "", "unix_socket_directories", ".", "dynamic_shared_memory_type", "mmap"),
+                false,
+                System.err::println));
         server.ready().toCompletableFuture().get();
         System.out.println(server.pid());
         new CountDownLatch(1).await();

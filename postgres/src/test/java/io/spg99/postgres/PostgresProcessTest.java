@@ -10,6 +10,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.spg99.base.file.FileTree;
+import io.spg99.postgres.confinement.AllowedPaths;
+import io.spg99.postgres.confinement.Confinement;
 import io.spg99.testrules.Slow;
 import java.io.BufferedReader;
 import java.io.File;
@@ -25,6 +27,7 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -171,14 +174,54 @@ class PostgresProcessTest {
     }
 
     @Test
-    void givenOwnerKilled_whenSignalled_thenServerIsGoneWithinTheLimit() throws Exception {
-        killOwner(List.of(), System.getProperty("java.class.path"), "signal");
+    void givenAServer_whenItIsLaunched_thenItHasItsOwnSessionAndOnlyTheRightsOfItsUser() throws Exception {
+        for (Confinement confinement : List.of(Confinement.DEFAULT, new Confinement(false, 0, List.of()))) {
+            PostgresProcess.Launch launch = new PostgresProcess.Launch(
+                    platform.binaries(), platform.user(), initdb(), Map.of(), QUIET, false, line -> {});
+            PostgresProcess server = PostgresProcess.start(confinement.apply(launch, AllowedPaths.NONE));
+            try {
+                server.ready().toCompletableFuture().get(HANG_SECONDS, TimeUnit.SECONDS);
+                Map<String, String> status = status(Long.toString(server.pid()));
+                OsUser user = platform.user();
+
+                assertEquals(Long.toString(server.pid()), status.get("NSsid"));
+                assertEquals((user.uid() + "\t").repeat(4).strip(), status.get("Uid"));
+                assertEquals((user.gid() + "\t").repeat(4).strip(), status.get("Gid"));
+                assertEquals(user.switched() ? "" : status("self").get("Groups"), status.get("Groups"));
+                assertEquals("0".repeat(16), status.get("CapPrm"));
+                if (confinement.abi(platform.binaries().platformLibraries()) > 0) {
+                    assertEquals("1", status.get("NoNewPrivs"));
+                }
+            } finally {
+                server.stop(PostgresProcess.Stop.IMMEDIATE, Duration.ZERO)
+                        .toCompletableFuture()
+                        .get(HANG_SECONDS, TimeUnit.SECONDS);
+            }
+        }
+    }
+
+    private static Map<String, String> status(String process) throws IOException {
+        return Files.readAllLines(Path.of("/proc", process, "status")).stream()
+                .map(line -> line.split(":", 2))
+                .collect(Collectors.toMap(line -> line[0], line -> line[1].strip()));
+    }
+
+    /** No signal would ever end a server whose JVM was killed during the launch. */
+    @Test
+    void givenAParentThatHasEndedAlready_whenTheLauncherRuns_thenItStartsNothing() throws Exception {
+        String launcher =
+                ServerLauncher.install(platform.binaries().platformLibraries()).toString();
+        String another = Long.toString(ProcessHandle.current().pid() + 1);
+        List<String> command = List.of(launcher, "--server", another, "-", "/", "--unconfined", "--", "/bin/true");
+
+        IOException refused = assertThrows(IOException.class, () -> Programs.run(command, Map.of(), "", HANG));
+
+        assertTrue(refused.toString().contains("has ended"), refused.toString());
     }
 
     @Test
-    void givenOwnerKilledWithoutParentDeathSignal_whenWatchdogNotices_thenServerIsGoneWithinTheLimit()
-            throws Exception {
-        killOwner(List.of(), System.getProperty("java.class.path"), "watchdog");
+    void givenOwnerKilled_whenSignalled_thenServerIsGoneWithinTheLimit() throws Exception {
+        killOwner(List.of(), System.getProperty("java.class.path"));
     }
 
     /** The same where we are no root: only possible here if we are, and can be somebody else for it. */
@@ -192,18 +235,19 @@ class PostgresProcessTest {
             if (entry.contains("xz")
                     || entry.contains("slf4j-api")
                     || entry.contains("commons-compress")
-                    || entry.contains("/base/")
-                    || entry.contains("/postgres/")) {
+                    || entry.matches(".*/(base|postgres)(/.*|-[^/]*\\.jar)")) {
                 Path copy = classes.resolve(Integer.toString(reachable.size()));
                 copyTree(Path.of(entry), copy);
                 reachable.add(copy.toString());
             }
         }
         List<String> asNobody = List.of("setpriv", "--reuid=65534", "--regid=65534", "--clear-groups");
-        killOwner(asNobody, String.join(File.pathSeparator, reachable), "signal");
+        killOwner(asNobody, String.join(File.pathSeparator, reachable));
     }
 
-    private void killOwner(List<String> prefix, String classPath, String how) throws Exception {
+    private void killOwner(List<String> prefix, String classPath) throws Exception {
+        // An ordinary owner cannot write beside root's binaries.
+        ServerLauncher.install(platform.binaries().platformLibraries());
         Path directory = StartedServers.reachableDirectory("spg99-owner-");
         Files.setPosixFilePermissions(directory, java.nio.file.attribute.PosixFilePermissions.fromString("rwxrwxrwx"));
         List<String> command = new ArrayList<>(prefix);
@@ -215,8 +259,7 @@ class PostgresProcessTest {
                 classPath,
                 OwnerMain.class.getName(),
                 platform.binaries().home().toString(),
-                directory.toString(),
-                how));
+                directory.toString()));
         Process owner = new ProcessBuilder(command)
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start();

@@ -1,10 +1,10 @@
 package io.spg99.postgres.confinement;
 
 import com.typesafe.config.Config;
-import io.spg99.postgres.NativeLibrary;
 import io.spg99.postgres.PostgresBinaries;
 import io.spg99.postgres.PostgresProcess;
 import io.spg99.postgres.Programs;
+import io.spg99.postgres.ServerLauncher;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,7 +25,6 @@ import java.util.stream.Stream;
 public record Confinement(boolean enabled, int minAbi, List<Path> readable) {
     public static final Confinement DEFAULT = new Confinement(true, 0, List.of());
 
-    private static final String PROGRAM = "spg99_confine";
     private static final Duration PROBE_LIMIT = Duration.ofSeconds(30);
 
     /** Caches the ABI for each directory that was probed. */
@@ -70,7 +69,7 @@ public record Confinement(boolean enabled, int minAbi, List<Path> readable) {
     private static int probe(Path directory) throws IOException {
         Integer abi = ABIS.get(directory);
         if (abi == null) {
-            abi = ask(NativeLibrary.install(PROGRAM, directory), directory.toAbsolutePath());
+            abi = ask(ServerLauncher.install(directory), directory.toAbsolutePath());
             // Each pass of a repeated copy of the bucket has a temporary directory of its own.
             ABIS.keySet().removeIf(Files::notExists);
             ABIS.put(directory, abi);
@@ -92,48 +91,47 @@ public record Confinement(boolean enabled, int minAbi, List<Path> readable) {
      * needs. Blocks briefly.
      */
     public PostgresProcess.Launch apply(PostgresProcess.Launch launch, AllowedPaths access) throws IOException {
-        List<String> wrapper = wrapper(
+        List<String> rules = rules(
                 List.of(launch.binaries()), access.reading(preloaded(launch)).writing(launch.dataDirectory()));
-        if (wrapper.isEmpty()) {
+        if (rules.isEmpty()) {
             return launch;
         }
-        launch.environment().forEach((name, value) -> wrapper.add("e:" + name + "=" + value));
-        wrapper.add("--");
         return new PostgresProcess.Launch(
                 launch.binaries(),
                 launch.user(),
                 launch.dataDirectory(),
-                Map.of(),
+                launch.environment(),
                 launch.settings(),
                 launch.held(),
                 launch.log(),
-                wrapper);
+                rules);
     }
 
     /** Returns the same command, which can use only {@code access} and what the servers of these builds need. */
     public List<String> apply(List<String> command, List<PostgresBinaries> builds, AllowedPaths access)
             throws IOException {
-        List<String> confined = wrapper(builds, access);
-        if (!confined.isEmpty()) {
+        List<String> rules = rules(builds, access);
+        List<String> confined = new ArrayList<>();
+        if (!rules.isEmpty()) {
+            confined.add(ServerLauncher.install(builds.getFirst().platformLibraries())
+                    .toString());
+            confined.addAll(rules);
             confined.add("--");
         }
         confined.addAll(command);
         return confined;
     }
 
-    /** Returns a new list with the program and its rules. It is empty if nothing is confined here. */
-    private List<String> wrapper(List<PostgresBinaries> builds, AllowedPaths access) throws IOException {
-        Path libraries = builds.getFirst().platformLibraries();
-        List<String> wrapper = new ArrayList<>();
-        if (abi(libraries) > 0) {
-            AllowedPaths all = access.reading(readable.toArray(Path[]::new));
-            for (PostgresBinaries build : builds) {
-                all = CommonAccess.of(build).and(all);
-            }
-            wrapper.add(NativeLibrary.install(PROGRAM, libraries).toString());
-            wrapper.addAll(all.rules());
+    /** Returns the rules for the program. There are none if nothing is confined here. */
+    private List<String> rules(List<PostgresBinaries> builds, AllowedPaths access) throws IOException {
+        if (abi(builds.getFirst().platformLibraries()) == 0) {
+            return List.of();
         }
-        return wrapper;
+        AllowedPaths all = access.reading(readable.toArray(Path[]::new));
+        for (PostgresBinaries build : builds) {
+            all = CommonAccess.of(build).and(all);
+        }
+        return all.rules();
     }
 
     private static Path[] preloaded(PostgresProcess.Launch launch) {

@@ -20,10 +20,10 @@ final class Admission {
      * The pause after a start in a burst, in multiples of the start's own time. The last clients of a burst must not
      * reach their time limit.
      */
-    private static final int PAUSE_IN_BURST = 2;
+    private static final double PAUSE_IN_BURST = 2;
 
-    /** A background wake is soon followed by a stop and a snapshot, and no customer waits for the next one. */
-    private static final int PAUSE_IN_BACKGROUND = 6;
+    /** The same for a background wake. It covers the stop that soon follows, which normally needs no snapshot. */
+    private static final double PAUSE_IN_BACKGROUND = 1.5;
 
     private static final Duration LONGEST_PAUSE = Duration.ofMillis(500);
 
@@ -104,8 +104,9 @@ final class Admission {
      */
     void onAccepting() {
         if (ticket.filter(held -> held.isAdmitted() && held.givesWay()).isPresent()) {
-            int factor = kind == StartQueue.Kind.BACKGROUND ? PAUSE_IN_BACKGROUND : PAUSE_IN_BURST;
-            Duration pause = Duration.between(admittedAt, context.now()).abs().multipliedBy(factor);
+            double factor = kind == StartQueue.Kind.BACKGROUND ? PAUSE_IN_BACKGROUND : PAUSE_IN_BURST;
+            long took = Duration.between(admittedAt, context.now()).abs().toMillis();
+            Duration pause = Duration.ofMillis(Math.round(took * factor));
             context.timers().startSingleTimer(Timer.RELEASE_TICKET, Collections.min(List.of(pause, LONGEST_PAUSE)));
         } else {
             release();

@@ -33,8 +33,7 @@ public record SchedulerServices(
 
     public static SchedulerServices from(Config config, BooleanSupplier clientsWait, MeterRegistry meters) {
         int configured = config.getInt("spg99.lifecycle.job-wakes-at-once");
-        int atOnce =
-                configured > 0 ? configured : Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
+        int atOnce = configured > 0 ? configured : Runtime.getRuntime().availableProcessors();
         return of(atOnce, clientsWait, meters);
     }
 

@@ -143,7 +143,7 @@ public final class ReadThroughCaches implements AutoCloseable {
         Awaited awaited;
 
         /** The blocks that the last generation read. This is set before {@link #atStart}. */
-        volatile List<BlockRange> inherited = List.of();
+        volatile HotBlocks.Remembered inherited = HotBlocks.Remembered.NOTHING;
 
         /** How many blocks of each file the last generation has used. */
         final CompletableFuture<Map<RelationFile, Integer>> usedLastTime = new CompletableFuture<>();
@@ -363,7 +363,8 @@ public final class ReadThroughCaches implements AutoCloseable {
         try {
             HotBlocks.Remembered remembered = list.read();
             // The list for a standby can be as large as the cache.
-            cache.inherited = WorkingSet.first(remembered.hot(), MOST_HOT);
+            cache.inherited =
+                    new HotBlocks.Remembered(remembered.atStart(), WorkingSet.first(remembered.hot(), MOST_HOT));
             cache.usedLastTime.complete(
                     WorkingSet.blocksByFile(remembered.hot(), mostHot(cache), cache.snapshot::blocks));
             cache.agent.fetch(remembered.atStart()).exceptionally(e -> {
@@ -483,7 +484,7 @@ public final class ReadThroughCaches implements AutoCloseable {
     }
 
     private static void fetchHot(Cache cache) {
-        cache.agent.fetch(cache.inherited).exceptionally(e -> {
+        cache.agent.fetch(cache.inherited.hot()).exceptionally(e -> {
             LOG.info("what was hot cannot be fetched: generation={} reason={}", cache.generation, e.toString());
             return null;
         });
@@ -614,7 +615,10 @@ public final class ReadThroughCaches implements AutoCloseable {
     }
 
     private static void leave(Cache cache, Optional<HotBlocks.Remembered> remembered) {
-        remembered.ifPresent(blocks -> remember(cache, blocks));
+        // A database that wakes for the same work again and again would otherwise replace its list each time.
+        remembered
+                .filter(blocks -> cache.remembered.get() > 0 || !blocks.isStoredLike(cache.inherited))
+                .ifPresent(blocks -> remember(cache, blocks));
         try {
             synchronized (cache) {
                 Awaited awaited = cache.awaited;

@@ -43,6 +43,11 @@ public final class HotBlocks {
             atStart = List.copyOf(atStart);
             hot = List.copyOf(hot);
         }
+
+        /** Returns true if both would be stored as the same text. */
+        public boolean isStoredLike(Remembered other) {
+            return format(this).equals(format(other));
+        }
     }
 
     public HotBlocks(ObjectStore objects, TimelineId timeline) {

@@ -1,6 +1,8 @@
 package io.spg99.snapshot.pages;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.github.luben.zstd.Zstd;
 import io.spg99.postgres.wal.TimelineId;
@@ -51,6 +53,15 @@ class HotBlocksTest {
         hot.remember(6, 1, new Remembered(List.of(), List.of(TABLE)));
         hot.remember(5, 2, new Remembered(List.of(), List.of(CATALOG)));
         assertEquals(List.of(TABLE), hot.newest().hot());
+    }
+
+    @Test
+    void givenAStoredList_whenAGenerationHasReadTheSameBlocks_thenItsListIsNoNews() throws Exception {
+        Remembered used = new Remembered(List.of(CATALOG), List.of(TABLE, range("base/5/16384_fsm", 0, 3)));
+        hot.remember(5, 1, used);
+
+        assertTrue(used.isStoredLike(hot.newest()));
+        assertFalse(new Remembered(List.of(CATALOG), List.of(CATALOG, TABLE)).isStoredLike(hot.newest()));
     }
 
     @Test

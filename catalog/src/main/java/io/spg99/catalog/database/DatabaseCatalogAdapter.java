@@ -12,6 +12,7 @@ import io.spg99.compute.sql.LoginScope;
 import io.spg99.compute.statement.StatementFigures;
 import io.spg99.lifecycle.database.DatabaseCatalog;
 import io.spg99.lifecycle.view.DatabaseView;
+import io.spg99.lifecycle.view.FeedReport;
 import io.spg99.lifecycle.view.OperationReport;
 import io.spg99.lifecycle.view.StateChange;
 import java.time.Instant;
@@ -34,8 +35,9 @@ public record DatabaseCatalogAdapter(
         implements DatabaseCatalog {
 
     @Override
-    public CompletionStage<Done> project(DatabaseView view, long sequence, OperationReport operations) {
-        return databases.project(view, sequence, operations);
+    public CompletionStage<Done> project(
+            DatabaseView view, long sequence, OperationReport operations, FeedReport feed) {
+        return databases.project(view, sequence, operations, feed);
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.spg99.catalog.database;
 
 import static io.spg99.catalog.sql.Queries.NUMBER;
+import static io.spg99.catalog.sql.Queries.TEXT;
 import static io.spg99.catalog.sql.Queries.batch;
 import static io.spg99.catalog.sql.Queries.exists;
 import static io.spg99.catalog.sql.Queries.first;
@@ -13,6 +14,7 @@ import static java.util.concurrent.CompletableFuture.completedStage;
 
 import io.spg99.base.thread.Delay;
 import io.spg99.catalog.access.ApiKey;
+import io.spg99.catalog.record.EventRows;
 import io.spg99.catalog.role.NewRoles;
 import io.spg99.catalog.role.SharedRoleRows;
 import io.spg99.catalog.sql.CatalogConflict;
@@ -32,12 +34,15 @@ import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.model.ApiJson;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.view.DatabaseView;
+import io.spg99.lifecycle.view.FeedReport;
 import io.spg99.lifecycle.view.HistoryView;
 import io.spg99.lifecycle.view.OperationReport;
+import io.spg99.lifecycle.view.StateChange;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Clock;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -63,7 +68,7 @@ public final class DatabaseRows {
     /** A running call of {@link #awaitUnlisted}. */
     private record Wait(String databaseId, CompletableFuture<Boolean> unlisted) {}
 
-    private record Projection(DatabaseView view, long sequence, OperationReport operations) {}
+    private record Projection(DatabaseView view, long sequence, OperationReport operations, FeedReport feed) {}
 
     public DatabaseRows(CatalogSql sql, Clock clock, LoginCache logins, BranchPasswords passwords, JobRows jobs) {
         this.sql = sql;
@@ -320,8 +325,14 @@ public final class DatabaseRows {
 
     /** Stores a view and its operations, unless the catalog has a view with a higher sequence number. */
     public CompletionStage<Done> project(DatabaseView view, long sequence, OperationReport operations) {
+        return project(view, sequence, operations, FeedReport.NONE);
+    }
+
+    /** Does the same, and adds events to the feed in the same transaction. */
+    public CompletionStage<Done> project(
+            DatabaseView view, long sequence, OperationReport operations, FeedReport feed) {
         sql.noteOwner(view.id(), view.tenant());
-        Projection projection = new Projection(view, sequence, operations);
+        Projection projection = new Projection(view, sequence, operations, feed);
         return view.history().deletedAt().isPresent() ? projectDeleted(projection) : projections.add(projection);
     }
 
@@ -356,17 +367,40 @@ public final class DatabaseRows {
                 new OperationReport(accepted.operation().stream().toList(), Optional.empty()));
     }
 
+    /**
+     * A view that is stored already is not written again, so it needs no durable commit. The exception is a running
+     * database, whose actor learns from the write that the journal takes commits.
+     */
     private static void project(Connection connection, List<Projection> batch) throws SQLException {
-        String update = "UPDATE catalog.database SET state = ?, generation = ?, view = ?::jsonb, sequence = ?"
-                + " WHERE id = ? AND sequence <= ?";
+        List<StateChange> events = new ArrayList<>();
+        for (Projection one : batch) {
+            events.addAll(missingEvents(connection, one));
+        }
+        String update = """
+                UPDATE catalog.database d
+                SET state = n.state, generation = n.generation, view = n.view, sequence = n.sequence
+                FROM (VALUES (?::text, ?::integer, ?::jsonb, ?::bigint)) n (state, generation, view, sequence)
+                WHERE d.id = ? AND d.sequence <= n.sequence
+                  AND (n.state = 'ready' OR (d.state, d.sequence, d.view) IS DISTINCT FROM (n.state, n.sequence, n.view))""";
         batch(connection, update, batch, one -> {
             DatabaseView view = one.view();
-            return List.of(
-                    view.state(), view.generation(), ApiJson.write(view), one.sequence(), view.id(), one.sequence());
+            return List.of(view.state(), view.generation(), ApiJson.write(view), one.sequence(), view.id());
         });
         for (Projection one : batch) {
             OperationRows.project(connection, one.view().id(), one.sequence(), one.operations());
         }
+        EventRows.add(connection, events);
+    }
+
+    private static List<StateChange> missingEvents(Connection connection, Projection one) throws SQLException {
+        FeedReport feed = one.feed();
+        if (!feed.inDoubt() || feed.changes().isEmpty()) {
+            return feed.changes();
+        }
+        String older = "SELECT state FROM catalog.database WHERE id = ? AND sequence < ?";
+        return first(connection, older, TEXT, one.view().id(), one.sequence())
+                .map(feed::missingAfter)
+                .orElse(List.of());
     }
 
     /** Removes a deleted database. Repeating it is harmless. */

@@ -51,7 +51,12 @@ public final class EventRows {
               AND ? IN (CASE WHEN ? THEN body ->> 'name' END, body ->> 'database_id')
             ORDER BY at DESC LIMIT 1""";
 
-    private record Entry(Instant at, Object body, String databaseId, String tenant) {}
+    private record Entry(Instant at, Object body, String databaseId, String tenant) {
+
+        static Entry of(StateChange change) {
+            return new Entry(change.at(), change, change.databaseId(), change.tenant());
+        }
+    }
 
     private final CatalogSql sql;
     private final WriteBatches<Entry> entries;
@@ -62,7 +67,14 @@ public final class EventRows {
     }
 
     public CompletionStage<Done> add(StateChange change) {
-        return entries.add(new Entry(change.at(), change, change.databaseId(), change.tenant()));
+        return entries.add(Entry.of(change));
+    }
+
+    /** Adds events within the caller's transaction. Call it last, because all other events wait until the commit. */
+    public static void add(Connection connection, List<StateChange> changes) throws SQLException {
+        if (!changes.isEmpty()) {
+            write(connection, changes.stream().map(Entry::of).toList());
+        }
     }
 
     public CompletionStage<Done> add(Operation operation) {

@@ -3,6 +3,7 @@ package io.spg99.catalog.database;
 import static io.spg99.catalog.CatalogFixtures.addDatabase;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -13,12 +14,16 @@ import io.spg99.catalog.sql.RowPage;
 import io.spg99.catalog.tenant.Tenant;
 import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.model.DatabaseSpec;
+import io.spg99.lifecycle.view.FeedReport;
 import io.spg99.lifecycle.view.OperationReport;
+import io.spg99.lifecycle.view.StateChange;
 import io.spg99.testrules.Slow;
 import java.sql.Connection;
 import java.sql.DriverManager;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -42,6 +47,77 @@ class DatabaseRowsTest extends CatalogTestBase {
         assertEquals("booting", row.state());
         assertEquals(spec, row.spec());
         assertEquals(Optional.of(view(spec, "booting")), row.view());
+    }
+
+    @Test
+    void givenAViewWithEvents_whenItIsStored_thenOneTransactionWritesBoth() throws SQLException {
+        DatabaseSpec spec = sleeping();
+
+        get(catalog.databases().project(view(spec, "ready"), 3, OperationReport.NONE, wake(spec, false)));
+
+        assertEquals("booting ready", feed());
+        assertEquals(
+                "1",
+                ask("SELECT count(DISTINCT xmin::text) FROM (SELECT xmin FROM catalog.event"
+                        + " UNION ALL SELECT xmin FROM catalog.database) written"));
+    }
+
+    @Test
+    void givenEventsInDoubt_whenTheyAreSentAgain_thenTheFeedHasEachOnce() throws SQLException {
+        DatabaseSpec spec = sleeping();
+        FeedReport booting = new FeedReport(wake(spec, false).changes().subList(0, 1), false);
+        get(catalog.databases().project(view(spec, "booting"), 2, OperationReport.NONE, booting));
+
+        for (int sequence : List.of(3, 3, 4)) {
+            get(catalog.databases().project(view(spec, "ready"), sequence, OperationReport.NONE, wake(spec, true)));
+            assertEquals("booting ready", feed());
+        }
+        get(catalog.databases().project(view(spec, "stopped"), 6, OperationReport.NONE));
+        get(catalog.databases().project(view(spec, "ready"), 4, OperationReport.NONE, wake(spec, true)));
+        assertEquals("booting ready", feed(), "the report of an earlier actor has come late");
+    }
+
+    @Test
+    void givenAStoredView_whenItComesAgain_thenOnlyARunningDatabaseWritesIt() throws SQLException {
+        DatabaseSpec spec = sleeping();
+        String version = "SELECT xmin FROM catalog.database";
+        String asleep = ask(version);
+        get(catalog.databases().project(view(spec, "stopped"), 1, OperationReport.NONE));
+        assertEquals(asleep, ask(version));
+
+        get(catalog.databases().project(view(spec, "ready"), 3, OperationReport.NONE));
+        String running = ask(version);
+        get(catalog.databases().project(view(spec, "ready"), 3, OperationReport.NONE));
+        assertNotEquals(running, ask(version));
+    }
+
+    private DatabaseSpec sleeping() {
+        DatabaseSpec spec = spec(get(catalog.tenants().create("demo")).tenant(), "app");
+        get(addDatabase(catalog.databases(), spec));
+        get(catalog.databases().project(view(spec, "stopped"), 1, OperationReport.NONE));
+        return spec;
+    }
+
+    private static FeedReport wake(DatabaseSpec spec, boolean inDoubt) {
+        return new FeedReport(List.of(change(spec, "stopped", "booting"), change(spec, "booting", "ready")), inDoubt);
+    }
+
+    private static StateChange change(DatabaseSpec spec, String from, String to) {
+        return new StateChange(
+                Instant.now(), "state", spec.databaseId(), spec.tenant(), spec.name(), from, to, "", Optional.empty());
+    }
+
+    private String feed() throws SQLException {
+        return ask("SELECT string_agg(body ->> 'to', ' ' ORDER BY id) FROM catalog.event");
+    }
+
+    private String ask(String query) throws SQLException {
+        try (Connection connection = DriverManager.getConnection(url, "postgres", "");
+                Statement statement = connection.createStatement();
+                ResultSet row = statement.executeQuery(query)) {
+            assertTrue(row.next());
+            return row.getString(1);
+        }
     }
 
     @Test

@@ -94,8 +94,7 @@ final class ChangeDatabase {
             case ChangeRequest.Start start -> start(found.id()).thenCompose(replies::applied);
             case ChangeRequest.Stop stop -> databases.stop(found.id()).thenCompose(replies::applied);
             case ChangeRequest.Restart restart -> restart(found.id());
-            case ChangeRequest.SleepIfUnused sleep ->
-                databases.sleepIfUnused(found.id()).thenCompose(replies::applied);
+            case ChangeRequest.SleepIfUnused sleep -> sleepIfUnused(found.id());
             case ChangeRequest.Flags flags ->
                 setFlags(found, flags)
                         .thenApply(done -> AppliedChange.of(found.row().shown()));
@@ -112,6 +111,15 @@ final class ChangeDatabase {
                                 .thenApply(done -> AppliedChange.of(found.row().shown())))
                         .orElseGet(() -> disconnect(found));
         });
+    }
+
+    /** The request has changed nothing yet, so the catalog needs no new view. */
+    private CompletionStage<AppliedChange> sleepIfUnused(String id) {
+        return databases
+                .sleepIfUnused(id)
+                .thenCompose(reply -> reply instanceof DatabaseReply.Accepted accepted
+                        ? completedStage(AppliedChange.of(accepted.view()))
+                        : replies.applied(reply));
     }
 
     private static DatabaseUse use(ChangeRequest request) {

@@ -330,13 +330,18 @@ record CommandRouter(
         }
         parts.historyEvents.onLeave(database);
         if (parts.handoff.isLeftToNextActor()) {
-            return effects.stop();
+            return leave(database);
         }
         Optional<DatabaseStep.Go> stop = parts.stopping.onLeave(database);
         if (stop.isPresent()) {
             return perform(database, stop.get());
         }
-        return parts.historyEvents.staysToArchive(database) ? effects.none() : effects.stop();
+        return parts.historyEvents.staysToArchive(database) ? effects.none() : leave(database);
+    }
+
+    private Effect<DatabaseEvent, DatabaseState> leave(Existing database) {
+        parts.projection.flush(database);
+        return effects.stop();
     }
 
     /**
@@ -450,7 +455,7 @@ record CommandRouter(
             case STOP_DEADLINE -> perform(database, parts.stopping.onDeadline(database));
             case KILL_DEADLINE -> runNow(parts.computes::onKillDeadline);
             case LEAVE_DRAINED -> perform(database, parts.stopping.onDrained(database));
-            case LEAVE_DEADLINE, LAST_UPLOAD -> parts.stopping.isLeaving() ? effects.stop() : ignoreStale(timer);
+            case LEAVE_DEADLINE, LAST_UPLOAD -> parts.stopping.isLeaving() ? leave(database) : ignoreStale(timer);
             case ERROR_PAUSE -> runNow(() -> parts.pools.tell(PoolsCommand.Admit.INSTANCE));
             case PASSIVATE -> runNow(parts.passivation::onDue);
             case CHECK_PAGESERVER -> runNow(() -> parts.storage.onCheckDue(database));
@@ -461,7 +466,7 @@ record CommandRouter(
             case MAX_PAUSE, POINT_PAUSE, POINT_ANSWER, SCHEDULE_PAUSE, RECORD_ARCHIVE ->
                 perform(database, parts.historyEvents.onElapsed(database, timer));
             case FRESH_CHECKPOINT -> runNow(() -> parts.checkpoints.release(database));
-            case TELL_WAKE -> runNow(() -> parts.projection.publish(database));
+            case PUBLISH -> runNow(() -> parts.projection.publish(database));
             case JOBS -> perform(database, DatabaseStep.act(parts.jobs::onTimer));
             case JOBS_ON -> perform(database, DatabaseStep.act(() -> parts.jobs.onDue(actor.now())));
             case JOB_WAKE -> perform(database, DatabaseStep.NOTHING);

@@ -6,8 +6,10 @@ import io.spg99.compute.log.LogLine;
 import io.spg99.compute.sql.LoginScope;
 import io.spg99.compute.statement.StatementFigures;
 import io.spg99.lifecycle.view.DatabaseView;
+import io.spg99.lifecycle.view.FeedReport;
 import io.spg99.lifecycle.view.OperationReport;
 import io.spg99.lifecycle.view.StateChange;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -22,7 +24,8 @@ public interface DatabaseCatalog {
     /** Stores nothing. It is for a database that no catalog lists, such as the system database. */
     DatabaseCatalog NONE = new DatabaseCatalog() {
         @Override
-        public CompletionStage<Done> project(DatabaseView view, long sequence, OperationReport operations) {
+        public CompletionStage<Done> project(
+                DatabaseView view, long sequence, OperationReport operations, FeedReport feed) {
             return done();
         }
 
@@ -56,9 +59,14 @@ public interface DatabaseCatalog {
 
     /**
      * Stores the view of a database, unless the catalog has one with a higher sequence number. The records of its long
-     * operations are stored in the same transaction.
+     * operations and the events of the feed are stored in the same transaction.
      */
-    CompletionStage<Done> project(DatabaseView view, long sequence, OperationReport operations);
+    CompletionStage<Done> project(DatabaseView view, long sequence, OperationReport operations, FeedReport feed);
+
+    /** Returns how long a change for which nobody waits may be held back, so that it shares a commit with the next. */
+    default Duration batchingDelay() {
+        return Duration.ofMillis(200);
+    }
 
     /** Publishes a change of state to the followers of the event feed. */
     CompletionStage<Done> announce(StateChange change);

@@ -47,6 +47,7 @@ import io.spg99.lifecycle.metrics.MeterBook;
 import io.spg99.lifecycle.metrics.ReplicaMetrics;
 import io.spg99.lifecycle.model.Base;
 import io.spg99.lifecycle.view.DatabaseView;
+import io.spg99.lifecycle.view.FeedReport;
 import io.spg99.lifecycle.view.LongOperation;
 import io.spg99.lifecycle.view.OperationReport;
 import io.spg99.lifecycle.view.StateChange;
@@ -824,15 +825,25 @@ public final class World {
         final AtomicInteger removed = new AtomicInteger();
         final AtomicInteger failures = new AtomicInteger();
 
+        /** Without a delay, a test need not let time pass before it reads a view. */
+        volatile Duration delay = Duration.ZERO;
+
+        @Override
+        public Duration batchingDelay() {
+            return delay;
+        }
+
         String last() {
             return views.isEmpty() ? "nothing" : views.getLast().state();
         }
 
         @Override
-        public CompletionStage<Done> project(DatabaseView view, long sequence, OperationReport report) {
+        public CompletionStage<Done> project(
+                DatabaseView view, long sequence, OperationReport report, FeedReport feed) {
             if (failures.getAndUpdate(n -> Math.max(0, n - 1)) > 0) {
                 return CompletableFuture.failedStage(new IllegalStateException("no catalog"));
             }
+            changes.addAll(feed.missingAfter(last()));
             sequences.add(sequence);
             views.add(view);
             report.changed().forEach(operation -> operations.put(operation.id(), operation));

@@ -28,8 +28,8 @@ public enum DatabaseTimer {
     CHECK_PAGESERVER,
     RESPAWN_POOLS,
     RESPAWN_QUORUM,
-    /** The catalog must now be told of a wake or of a new copy, even if that work is not over. */
-    TELL_WAKE,
+    /** The catalog must now be told what was held back, even if the next change has not come. */
+    PUBLISH,
     /** The WAL that is not in object storage yet is to be uploaded. */
     ARCHIVE,
     /** The journal is to record up to what time the archive of a running database is complete. */

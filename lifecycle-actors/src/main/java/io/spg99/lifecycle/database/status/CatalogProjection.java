@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.database.status;
 
+import io.spg99.lifecycle.database.DatabaseCatalog;
 import io.spg99.lifecycle.database.DatabaseState;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.InternalMessage.Projected;
@@ -9,14 +10,17 @@ import io.spg99.lifecycle.database.context.DatabaseStep;
 import io.spg99.lifecycle.database.event.DatabaseEvent;
 import io.spg99.lifecycle.database.event.DatabaseEvent.BaseMade;
 import io.spg99.lifecycle.database.event.DatabaseEvent.GenerationStarting;
+import io.spg99.lifecycle.database.event.DatabaseEvent.StoppingStarted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineCreated;
 import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineMeasured;
 import io.spg99.lifecycle.database.event.Measures;
+import io.spg99.lifecycle.database.event.StopCause;
 import io.spg99.lifecycle.database.message.DatabaseTimer;
 import io.spg99.lifecycle.database.message.Outcome;
 import io.spg99.lifecycle.database.timeline.StorageProgress;
 import io.spg99.lifecycle.database.usage.ClientDemand;
 import io.spg99.lifecycle.model.Copy;
+import io.spg99.lifecycle.view.DatabaseView;
 import io.spg99.lifecycle.view.LongOperation;
 import io.spg99.lifecycle.view.OperationReport;
 import java.time.Duration;
@@ -78,6 +82,7 @@ public final class CatalogProjection {
 
     public void onRecovered(Existing database) {
         operations.onRecovered(database);
+        stateChanges.doubt();
         project(database);
     }
 
@@ -90,15 +95,40 @@ public final class CatalogProjection {
                 operations.ofTimeline().filter(now -> now.endedAt().isEmpty() || !earlier.equals(Optional.of(now)));
         stateChanges.note(before, after, events, reason, operation);
         if (isWakeByClient(before, after)) {
-            actor.timers().start(DatabaseTimer.TELL_WAKE, MAX_WAKE_DELAY);
+            actor.timers().start(DatabaseTimer.PUBLISH, MAX_WAKE_DELAY);
         } else if (before instanceof Existing from && isSoonOutdated(from, events.getLast())) {
             // After a crash, only a row in that state would make an actor announce the end of the start.
             if (after.lifecycle() != Lifecycle.BOOTING) {
                 stateChanges.announce();
             }
-            actor.timers().start(DatabaseTimer.TELL_WAKE, MAX_WAKE_DELAY);
+            actor.timers().start(DatabaseTimer.PUBLISH, MAX_WAKE_DELAY);
+        } else if (isUnawaited(before, after, events)) {
+            publishSoon(after);
         } else {
             publish(after);
+        }
+    }
+
+    /**
+     * Returns true for the beginning of a sleep, and for the measures that follow a stop. Lists ask the actor of a
+     * database whose row says {@code ready}, and a row that lacks the last measures is still due for the Reconciler.
+     */
+    private static boolean isUnawaited(DatabaseState before, DatabaseState after, List<DatabaseEvent> events) {
+        if (events.size() > 1 || !(before instanceof Existing from && after instanceof Existing to)) {
+            return false;
+        }
+        if (events.getFirst() instanceof StoppingStarted stop) {
+            return stop.cause() == StopCause.IDLE && from.scaleState() == to.scaleState();
+        }
+        return events.getFirst() instanceof TimelineMeasured && to.lifecycle() == Lifecycle.STOPPED && !to.isHidden();
+    }
+
+    private void publishSoon(DatabaseState state) {
+        Duration delay = actor.services().catalog().batchingDelay();
+        if (delay.isZero()) {
+            publish(state);
+        } else if (!actor.timers().isActive(DatabaseTimer.PUBLISH)) {
+            actor.timers().start(DatabaseTimer.PUBLISH, delay);
         }
     }
 
@@ -129,14 +159,18 @@ public final class CatalogProjection {
 
     /** Sends the catalog the state changes that it has not received yet, and the current view. */
     public void publish(DatabaseState state) {
-        actor.timers().cancel(DatabaseTimer.TELL_WAKE);
-        // A reader of the feed must no longer find a database that the feed calls deleted, so that change follows the
-        // view.
-        if (!(state instanceof Existing hidden && hidden.deletedAt().isPresent())) {
-            stateChanges.announce();
-        }
+        actor.timers().cancel(DatabaseTimer.PUBLISH);
         if (state instanceof Existing database) {
             project(database);
+        } else {
+            stateChanges.announce();
+        }
+    }
+
+    /** Sends what has been held back, without waiting for the answer, because the actor stops. */
+    public void flush(Existing database) {
+        if (writeAgain || actor.timers().isActive(DatabaseTimer.PUBLISH)) {
+            write(database);
         }
     }
 
@@ -148,7 +182,7 @@ public final class CatalogProjection {
         }
     }
 
-    /** Writes the current view, now or after the write that is in progress. */
+    /** Writes the current view with the state changes that have led to it, now or after the write that is in progress. */
     public void project(Existing database) {
         if (writing) {
             writeAgain = true;
@@ -156,11 +190,20 @@ public final class CatalogProjection {
         }
         writing = true;
         writeAgain = false;
-        report = operations.report(database);
+        actor.timers().cancel(DatabaseTimer.PUBLISH);
+        actor.context().pipeToSelf(write(database), (done, failure) -> new Projected(Outcome.of(done, failure)));
+    }
+
+    private CompletionStage<Done> write(Existing database) {
+        OperationReport reported = operations.report(database);
+        report = reported;
         trouble = status.trouble(database);
-        CompletionStage<Done> written = Outcome.attempt(
-                () -> actor.services().catalog().project(status.view(database), status.sequenceNumber(), report));
-        actor.context().pipeToSelf(written, (done, failure) -> new Projected(Outcome.of(done, failure)));
+        DatabaseCatalog catalog = actor.services().catalog();
+        return Outcome.attempt(() -> {
+            DatabaseView view = status.view(database);
+            long sequence = status.sequenceNumber();
+            return stateChanges.announceWith(database, feed -> catalog.project(view, sequence, reported, feed));
+        });
     }
 
     public DatabaseStep.Go onProjected(Existing database, Outcome<Done> outcome) {
@@ -184,6 +227,7 @@ public final class CatalogProjection {
                                 "cannot write to the catalog, will retry: again_in={} reason={}",
                                 RETRY_AFTER,
                                 failed.reason());
+                stateChanges.doubt();
                 actor.timers().start(DatabaseTimer.PROJECT, RETRY_AFTER);
             }
         }

@@ -7,6 +7,7 @@ import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.database.ScaleState;
 import io.spg99.lifecycle.database.event.DatabaseEvent;
 import io.spg99.lifecycle.model.DatabaseSpec;
+import io.spg99.lifecycle.view.FeedReport;
 import io.spg99.lifecycle.view.LongOperation;
 import io.spg99.lifecycle.view.StateChange;
 import java.time.Clock;
@@ -16,18 +17,24 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.IntStream;
 import org.apache.pekko.Done;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Publishes each state change of a database to the log and to the catalog's event feed. The feed receives the changes
- * in order, but a failed write is not repeated.
+ * in order, normally in one transaction with the view. After a crash or a failed write, the stored view therefore shows
+ * which steps of a wake or a stop the feed lacks, and the next write adds them. Other changes are not repeated.
  */
 public final class StateChangePublisher {
 
     /** For callbacks on other threads, which may not use the actor's logger. */
     private static final Logger LOG = LoggerFactory.getLogger(StateChangePublisher.class);
+
+    /** The reason of a change that is published again, because the journal does not keep reasons. */
+    private static final String REPORTED_LATE = "reported late, after an interruption";
 
     private final String id;
     private final DatabaseCatalog catalog;
@@ -39,6 +46,9 @@ public final class StateChangePublisher {
 
     /** The write of the last change. The next write waits for it. */
     private CompletionStage<Done> announced = CompletableFuture.completedStage(Done.getInstance());
+
+    /** The feed may lack the last steps of a wake or a stop, although they are not {@link #noted}. */
+    private boolean inDoubt;
 
     public StateChangePublisher(String id, DatabaseCatalog catalog, Clock clock, Consumer<String> log) {
         this.id = id;
@@ -144,6 +154,59 @@ public final class StateChangePublisher {
                     reason,
                     operationId));
         }
+    }
+
+    /** Notes that changes may have been lost, with an earlier actor or in a failed write. */
+    void doubt() {
+        inDoubt = true;
+    }
+
+    /** Runs the write of a view after the earlier writes, and gives it every change that was not sent yet. */
+    CompletionStage<Done> announceWith(Existing database, Function<FeedReport, CompletionStage<Done>> write) {
+        FeedReport report = take(database);
+        CompletionStage<Done> written = announced.thenCompose(done -> write.apply(report));
+        announced = written.exceptionally(failure -> Done.getInstance());
+        return written;
+    }
+
+    private FeedReport take(Existing database) {
+        // A reader of the feed must no longer find a database that the feed calls deleted, so that change follows the
+        // view.
+        if (database.deletedAt().isPresent()) {
+            return FeedReport.NONE;
+        }
+        FeedReport report =
+                inDoubt && noted.isEmpty() ? new FeedReport(lastSteps(database), true) : new FeedReport(noted, false);
+        inDoubt = false;
+        noted.clear();
+        return report;
+    }
+
+    /** Returns the changes by which a wake or an orderly stop leads to the database's state. */
+    private List<StateChange> lastSteps(Existing database) {
+        List<Lifecycle> path = switch (shown(database)) {
+            case BOOTING -> List.of(Lifecycle.STOPPED, Lifecycle.BOOTING);
+            case READY -> List.of(Lifecycle.STOPPED, Lifecycle.BOOTING, Lifecycle.READY);
+            case STOPPING -> List.of(Lifecycle.READY, Lifecycle.STOPPING);
+            case STOPPED ->
+                database.lastError().isEmpty()
+                        ? List.of(Lifecycle.READY, Lifecycle.STOPPING, Lifecycle.STOPPED)
+                        : List.of(Lifecycle.READY, Lifecycle.STOPPED);
+            case ABSENT, CREATING, ERROR, DELETING, DELETED -> List.of();
+        };
+        DatabaseSpec spec = database.spec();
+        return IntStream.range(1, path.size())
+                .mapToObj(step -> new StateChange(
+                        clock.instant(),
+                        "state",
+                        spec.databaseId(),
+                        spec.tenant(),
+                        spec.name(),
+                        path.get(step - 1).word(),
+                        path.get(step).word(),
+                        REPORTED_LATE,
+                        Optional.empty()))
+                .toList();
     }
 
     /** Sends the catalog every change that was noted since the last call. */

@@ -1,10 +1,8 @@
 package io.spg99.compute.job;
 
 import io.spg99.base.file.ClassPathText;
-import io.spg99.storage.agent.AgentSession;
 import io.spg99.storage.agent.QuietSession;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Optional;
@@ -47,20 +45,15 @@ public final class CronExtension {
      * @return the SQLSTATE if that has failed, as it can after the owner has changed the extension's objects. The
      *     privileges are revoked in a transaction of their own, so only the owner can then change jobs
      */
-    public static Optional<String> update(Path socket, String database) throws IOException {
-        // Only a prepared transaction can hold a lock before the first client.
-        try (QuietSession session =
-                QuietSession.open(socket, database, "-c lock_timeout=2s", AgentSession.WORK_LIMIT)) {
-            if (session.run(IS_OLD, 100).orThrow().isEmpty()) {
-                return Optional.empty();
-            }
-            Optional<QuietSession.ServerError> revocation =
-                    session.run(REVOKE, 0).error();
-            return session.run(read("before-update.sql") + read(FUNCTIONS) + read("after-update.sql"), 0)
-                    .error()
-                    .or(() -> revocation)
-                    .map(QuietSession.ServerError::sqlState);
+    public static Optional<String> update(QuietSession session) throws IOException {
+        if (session.run(IS_OLD, 100).orThrow().isEmpty()) {
+            return Optional.empty();
         }
+        Optional<QuietSession.ServerError> revocation = session.run(REVOKE, 0).error();
+        return session.run(read("before-update.sql") + read(FUNCTIONS) + read("after-update.sql"), 0)
+                .error()
+                .or(() -> revocation)
+                .map(QuietSession.ServerError::sqlState);
     }
 
     private static String read(String... names) {

@@ -10,6 +10,7 @@ import io.spg99.compute.statement.StatementWatch;
 import io.spg99.snapshot.retention.WalHold;
 import io.spg99.storage.agent.AgentSession;
 import io.spg99.storage.agent.ForeignPasswords;
+import io.spg99.storage.agent.QuietSession;
 import io.spg99.storage.safekeeper.WriterAddress;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -74,10 +75,7 @@ public record AgentQueries(Function<GenerationSpec, Path> pgdata, boolean counts
                     DatabaseCtype.renew(spec, socket(writer));
                 }
                 converted = UnloggedTables.convertIfDue(connection, spec, socket(writer));
-                if (spec.isolated()) {
-                    ForeignPasswords.remove(socket(writer), spec.databaseName());
-                }
-                failure = CronExtension.update(socket(writer), spec.databaseName());
+                failure = configureTenantDatabase(spec, socket(writer));
                 failure.ifPresent(sqlState -> LOG.warn(
                         "pg_cron cannot be updated, and the next start tries again: database={} sqlstate={}",
                         spec.databaseId(),
@@ -90,6 +88,18 @@ public record AgentQueries(Function<GenerationSpec, Path> pgdata, boolean counts
             }
         }
         return converted && failure.isEmpty();
+    }
+
+    /** Returns what {@link CronExtension#update} does. */
+    private static Optional<String> configureTenantDatabase(GenerationSpec spec, Path socket) throws IOException {
+        // Only a prepared transaction can hold a lock before the first client.
+        try (QuietSession session =
+                QuietSession.open(socket, spec.databaseName(), "-c lock_timeout=2s", AgentSession.WORK_LIMIT)) {
+            if (spec.isolated()) {
+                ForeignPasswords.remove(session);
+            }
+            return CronExtension.update(session);
+        }
     }
 
     /** Sets the distance between PostgreSQL's own checkpoints. It writes no WAL. */

@@ -5,6 +5,8 @@ import static io.spg99.compute.job.CronServer.TENANT;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.spg99.storage.agent.AgentSession;
+import io.spg99.storage.agent.QuietSession;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -53,6 +55,12 @@ class CronUpdateTest {
         assertEquals("", as("backup", "BEGIN; " + ATTACK + "; ROLLBACK"));
     }
 
+    private Optional<String> update() throws IOException {
+        try (QuietSession session = QuietSession.open(server.socket, database, "", AgentSession.WORK_LIMIT)) {
+            return CronExtension.update(session);
+        }
+    }
+
     private String as(String role, String sql) throws IOException {
         return server.query(database, role, sql);
     }
@@ -64,8 +72,8 @@ class CronUpdateTest {
                 REVOKE CREATE ON DATABASE %s FROM tenant;
                 CREATE EVENT TRIGGER forbid ON ddl_command_start EXECUTE FUNCTION forbid()""".formatted(database)));
 
-        assertEquals(Optional.empty(), CronExtension.update(server.socket, database));
-        assertEquals(Optional.empty(), CronExtension.update(server.socket, database));
+        assertEquals(Optional.empty(), update());
+        assertEquals(Optional.empty(), update());
 
         assertEquals(server.query(server.newDatabase(), TENANT, OBJECTS), as(TENANT, OBJECTS));
         assertTrue(as("backup", ATTACK).startsWith("42501"));
@@ -86,14 +94,14 @@ class CronUpdateTest {
                 CREATE INDEX ON cron.job_plan ((jobid + own(1))) WHERE jobid > own(1);
                 INSERT INTO cron.job_plan VALUES (1, '', '', now(), false)"""));
 
-        assertEquals(Optional.empty(), CronExtension.update(server.socket, database));
+        assertEquals(Optional.empty(), update());
     }
 
     @Test
     void ifItFails_thenOnlyTheOwnerCanChangeJobs() throws IOException {
         as(TENANT, "CREATE SCHEMA cron_internal");
 
-        assertEquals(Optional.of("42P06"), CronExtension.update(server.socket, database));
+        assertEquals(Optional.of("42P06"), update());
 
         assertTrue(as("backup", ATTACK).startsWith("42501"));
         assertEquals("2", as(TENANT, "SELECT cron.schedule('@daily', 'SELECT')"));
@@ -108,7 +116,7 @@ class CronUpdateTest {
 
     @Test
     void itsFunctionsInTheSchemaCronPassTheirCallsOn() throws IOException {
-        assertEquals(Optional.empty(), CronExtension.update(server.socket, database));
+        assertEquals(Optional.empty(), update());
 
         assertEquals("f\n1|SELECT\n\n1|SELECT\n1|\nsucceeded\nfailed", as(TENANT, """
                 SELECT cron.plan_jobs(now(), 'epoch');

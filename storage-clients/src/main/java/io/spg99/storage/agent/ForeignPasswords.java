@@ -1,8 +1,6 @@
 package io.spg99.storage.agent;
 
-import java.nio.file.Path;
-import java.sql.Connection;
-import java.sql.SQLException;
+import java.io.IOException;
 
 /** Removes the passwords with which a database logs in to other servers. A seal removes those of subscriptions. */
 public final class ForeignPasswords {
@@ -11,24 +9,28 @@ public final class ForeignPasswords {
     private static final String SECRET = "'^[^=]*(password|passwd|pwd|secret|token|secret_(access_)?key)='";
 
     /** The statistics of a catalog quote its values, and the owner can read them. */
+    private static final String FROM_STATISTICS = """
+            DELETE FROM pg_statistic WHERE starelid = ANY (
+                '{pg_user_mapping,pg_foreign_server,pg_foreign_data_wrapper,pg_foreign_table,pg_subscription}'::regclass[])""";
+
     public static final String REMOVE = String.join(
             ";",
             from("pg_user_mapping", "umoptions"),
             from("pg_foreign_server", "srvoptions"),
             from("pg_foreign_data_wrapper", "fdwoptions"),
             from("pg_foreign_table", "ftoptions"),
-            """
-            DELETE FROM pg_statistic WHERE starelid = ANY (
-                '{pg_user_mapping,pg_foreign_server,pg_foreign_data_wrapper,pg_foreign_table,pg_subscription}'::regclass[])""");
+            FROM_STATISTICS);
 
     private ForeignPasswords() {}
 
     /** Writes nothing if the database has no such password. Blocks. */
-    public static void remove(Path socket, String database) throws SQLException {
-        // Only a prepared transaction can hold a lock before the first client.
-        try (Connection agent = AgentSession.open(socket, database, "-c lock_timeout=2s", AgentSession.WORK_LIMIT)) {
-            AgentStatements.execute(agent, REMOVE);
-        }
+    public static void remove(QuietSession session) throws IOException {
+        // The first client of each copy waits for this. All objects with options depend on a wrapper, and few
+        // databases have one.
+        boolean hasWrapper = !session.run("SELECT 1 FROM pg_foreign_data_wrapper LIMIT 1", 100)
+                .orThrow()
+                .isEmpty();
+        session.run(hasWrapper ? REMOVE : FROM_STATISTICS, 0).orThrow();
     }
 
     private static String from(String catalog, String column) {

@@ -422,6 +422,10 @@ public final class TestTimelines implements AutoCloseable {
         private ServerProfile profile = ServerProfile.L1;
         public String image = images.key();
         boolean logical;
+
+        /** With another one, the node takes the next generations for those of another database. */
+        String idPrefix = "db-";
+
         final TestProbe<QuorumEvent> events = safekeepers.kit().createTestProbe(QuorumEvent.class);
         final ActorRef<QuorumCommand> quorum;
         private int generation = TimelineBase.CREATION;
@@ -525,7 +529,7 @@ public final class TestTimelines implements AutoCloseable {
         }
 
         Path pgdata() {
-            return root.resolve("run").resolve("db-" + base.timeline()).resolve(Integer.toString(generation));
+            return root.resolve("run").resolve(idPrefix + base.timeline()).resolve(Integer.toString(generation));
         }
 
         /** The promises for the next generation, without starting it. */
@@ -563,7 +567,7 @@ public final class TestTimelines implements AutoCloseable {
         /** @param follows the writer, if the generation is its standby */
         GenerationSpec spec(int number, OptionalInt follows) {
             return new GenerationSpec(
-                    "db-" + base.timeline(),
+                    idPrefix + base.timeline(),
                     database,
                     ROLE,
                     image,

@@ -52,6 +52,7 @@ public final class DiskShares implements AutoCloseable {
     private final CountDownLatch closed = new CountDownLatch(1);
 
     private volatile boolean hasStorage;
+    private volatile Runnable makeRoom = () -> {};
     private volatile Optional<Largest> largest = Optional.empty();
 
     /**
@@ -91,6 +92,11 @@ public final class DiskShares implements AutoCloseable {
     /** Lets writers leave room for what a Safekeeper or a Pageserver on this disk needs for their WAL. */
     public void shareWithStorage() {
         hasStorage = true;
+    }
+
+    /** Runs {@code task} in each round in which a statement has lacked room. It must not block. */
+    public void whenShort(Runnable task) {
+        makeRoom = task;
     }
 
     /** @param tenant empty for the system database, which is never held back */
@@ -141,6 +147,9 @@ public final class DiskShares implements AutoCloseable {
         all.forEach(share -> attempt(
                 share, () -> share.apply(floors, total, free, hasStorage ? RESERVES_FOR_WAL * reserve : 0, now)));
         boolean holdsBack = all.stream().anyMatch(DiskShare::isHeldBack);
+        if (holdsBack) {
+            makeRoom.run();
+        }
         largest = all.stream()
                 .flatMap(share ->
                         share.claim().map(claim -> new Largest(share.databaseId(), claim.bytes(), holdsBack)).stream())

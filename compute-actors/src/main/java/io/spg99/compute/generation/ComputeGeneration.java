@@ -399,9 +399,8 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     }
 
     private void recover() {
-        startup.prefetchShutdownState();
         setDeadline(node.settings().prepareDeadline());
-        startup.fetchWalIfPossible();
+        startup.onRecoveryKnown(admission.mayTakeSpare());
     }
 
     private void onProvisioned(GenerationStepResult.Provisioned provisioned) {
@@ -535,6 +534,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
                 request -> self.tell(new InternalCommand.SlotRequested(request)));
         node.logs().listen(spec, listener);
         node.files().markServing(spec);
+        node.kept().countWake(spec, startup.isWarm());
         monitor.forwardLog();
         owner.tell(new GenerationEvent.Configured(spec.generation(), startup.configuredVersion(), startup.phases()));
     }
@@ -602,6 +602,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     }
 
     private void onSettled() {
+        shutdown.onSettled();
         if (shutdown.isRequested() && maintenance.startAtStop()) {
             setDeadline(INTERRUPT_DEADLINE);
         } else {

@@ -2,6 +2,7 @@ package io.spg99.compute.generation;
 
 import io.spg99.compute.generation.InternalCommand.Timer;
 import io.spg99.compute.server.ComputeNode;
+import io.spg99.compute.server.GenerationCleanup.Saved;
 import io.spg99.compute.server.Trash;
 import io.spg99.compute.spec.GenerationSpec;
 import io.spg99.compute.spec.WalProvider;
@@ -86,6 +87,9 @@ final class Shutdown {
     /** Whether a candidate continues where this generation ends. HandOver can precede or follow any cause. */
     private boolean hasSuccessor;
 
+    /** Whether the WAL has the exact values of the sequences. */
+    private boolean settled;
+
     private boolean lacksBuild;
     private boolean endedSent;
 
@@ -147,6 +151,10 @@ final class Shutdown {
             progressReported = context.now();
             context.owner().tell(new GenerationEvent.Busy(spec.generation()));
         }
+    }
+
+    void onSettled() {
+        settled = true;
     }
 
     /** The stop continues after a failure. Sequences then skip some values, as they do after a crash. */
@@ -272,7 +280,8 @@ final class Shutdown {
 
     void remove() {
         cleanup = Cleanup.REMOVING;
-        context.steps().start(GenerationStep.REMOVE, removal(!hasSuccessor));
+        Saved saved = settled && isRequested() ? Saved.FILES : Saved.SHUTDOWN_STATE;
+        context.steps().start(GenerationStep.REMOVE, removal(hasSuccessor ? Saved.NOTHING : saved));
     }
 
     /** @param clean whether the server has shut down cleanly, or has never changed its files */
@@ -295,7 +304,7 @@ final class Shutdown {
         if (cleanup == Cleanup.NOT_BEGUN || cleanup == Cleanup.PENDING) {
             context.steps().interrupt();
             server.process().ifPresent(PostgresProcess::kill);
-            BlockingStep.start(node.blocking(), removal(false));
+            BlockingStep.start(node.blocking(), removal(Saved.NOTHING));
         }
     }
 
@@ -303,17 +312,17 @@ final class Shutdown {
         context.timers().startSingleTimer(Timer.REMOVE, REMOVE_DELAY);
     }
 
-    private Callable<GenerationStepResult> removal(boolean saveShutdownState) {
+    private Callable<GenerationStepResult> removal(Saved saved) {
         Optional<FinalCommit> connection = finalCommit;
         Optional<WalProvider.Following> stream = standby.stream();
         boolean mayHaveProcesses = server.mayHaveLeftProcesses();
         Supplier<Changes.Outcome> conclusion =
-                saveShutdownState && isRequested() ? changes.conclusion() : () -> Changes.Outcome.UNKNOWN;
+                saved != Saved.NOTHING && isRequested() ? changes.conclusion() : () -> Changes.Outcome.UNKNOWN;
         return () -> {
             Changes.Outcome outcome = conclusion.get();
             connection.ifPresent(FinalCommit::close);
             stream.ifPresent(WalProvider.Following::stop);
-            boolean clean = node.cleanup().remove(spec, saveShutdownState, mayHaveProcesses);
+            boolean clean = node.cleanup().remove(spec, saved, mayHaveProcesses);
             standby.releaseHold();
             return new GenerationStepResult.Removed(clean, outcome.changed());
         };

@@ -1,5 +1,7 @@
 package io.spg99.compute.generation;
 
+import io.spg99.base.thread.Blocking;
+import io.spg99.base.thread.IoSupplier;
 import io.spg99.compute.image.Estate;
 import io.spg99.compute.role.ServerRoles;
 import io.spg99.compute.server.ComputeNode;
@@ -23,11 +25,20 @@ import java.util.concurrent.CompletableFuture;
  * The steps that bring a generation from an empty directory to a configured server, and the time that each phase took.
  * The data files and the WAL are written in parallel. The WAL needs both the directory and the {@link Recovery}, which
  * arrive in either order.
+ *
+ * <p>If the node has kept the database's files, the directory waits for the Recovery, which says whether they can be
+ * used. The server then recovers while the newest snapshot is being found, and only the verification waits for that.
  */
 final class Startup {
 
     /** How many ports a start tries. Each was free just before, but another process can take it first. */
     private static final int PORT_ATTEMPTS = 5;
+
+    private enum FileSource {
+        SNAPSHOT,
+        MAYBE_KEPT,
+        KEPT
+    }
 
     private final GenerationContext context;
     private final GenerationSpec spec;
@@ -46,6 +57,7 @@ final class Startup {
     /** Completes when all files but the WAL are written; empty until the directory exists. */
     private Optional<CompletableFuture<GenerationStepResult>> dataFiles = Optional.empty();
 
+    private FileSource source = FileSource.SNAPSHOT;
     private int port;
     private boolean mustConfigureAgain;
 
@@ -95,15 +107,38 @@ final class Startup {
     }
 
     void provision(boolean mayTakeSpare) {
+        if (node.kept().has(spec)) {
+            source = FileSource.MAYBE_KEPT;
+        } else if (spec.standby()) {
+            provision(() -> node.provisioner().provision(spec, node::freePort, follower::holdSnapshot));
+        } else {
+            provision(() -> node.provisioner().provision(spec, node::freePort, mayTakeSpare));
+        }
+    }
+
+    private void provision(IoSupplier<ServerProvisioner.Directory> directory) {
         Instant began = context.now();
         context.steps()
                 .start(
                         GenerationStep.IMAGE,
                         () -> new GenerationStepResult.Provisioned(
-                                spec.standby()
-                                        ? node.provisioner().provision(spec, node::freePort, follower::holdSnapshot)
-                                        : node.provisioner().provision(spec, node::freePort, mayTakeSpare),
+                                directory.get(),
                                 Duration.between(began, node.clock().instant())));
+    }
+
+    /** Continues with what has waited for the recovery. Call it once, after {@link #provision(boolean)}. */
+    void onRecoveryKnown(boolean mayTakeSpare) {
+        Recovery known = recovery();
+        if (source == FileSource.MAYBE_KEPT) {
+            provision(() -> node.provisioner().provision(spec, node::freePort, mayTakeSpare, known));
+        } else {
+            prefetchShutdownState();
+            fetchWalIfPossible();
+        }
+    }
+
+    boolean isWarm() {
+        return source == FileSource.KEPT;
     }
 
     void onProvisioned(GenerationStepResult.Provisioned provisioned) {
@@ -111,20 +146,33 @@ final class Startup {
         recordPhase("image", provisioned.took());
         port = directory.port();
         server.openRoles();
-        dataFiles = Optional.of(context.steps()
-                .run(GenerationStep.FILES, () -> node.files().writeDataFiles(spec, directory.files())));
+        if (directory.kept().isPresent()) {
+            source = FileSource.KEPT;
+            shutdownState = directory.kept().map(Prefetch::of);
+        } else if (source == FileSource.MAYBE_KEPT) {
+            source = FileSource.SNAPSHOT;
+            prefetchShutdownState();
+        }
+        dataFiles = Optional.of(context.steps().run(GenerationStep.FILES, () -> {
+            node.files().writeDataFiles(spec, directory.files());
+            if (directory.kept().isPresent()) {
+                context.self()
+                        .tell(new GenerationCommand.SnapshotPublished(
+                                directory.files().end()));
+            }
+        }));
         fetchWalIfPossible();
     }
 
-    void prefetchShutdownState() {
+    private void prefetchShutdownState() {
         shutdownState = Optional.of(node.files().prefetchShutdownState(spec, recovery()));
     }
 
-    void fetchWalIfPossible() {
+    private void fetchWalIfPossible() {
         if (dataFiles.isPresent() && recovery.isPresent()) {
             Recovery target = follower.includingSnapshot(recovery.get());
             recoverTo(target);
-            CompletableFuture<GenerationStepResult> written = dataFiles.get();
+            CompletableFuture<?> written = isWarm() ? CompletableFuture.allOf() : dataFiles.get();
             Prefetch<Estate> state = shutdownState.orElseThrow();
             context.steps().run(GenerationStep.WAL, () -> node.files().fetchWal(spec, target, state, written));
         }
@@ -171,7 +219,9 @@ final class Startup {
     void verify() {
         Recovery target = recovery();
         int listening = port;
+        CompletableFuture<GenerationStepResult> written = dataFiles.orElseThrow();
         context.steps().start(GenerationStep.VERIFY, () -> {
+            Blocking.await(written);
             node.files().verifyHistory(spec, target);
             return new GenerationStepResult.Verified(node.launcher().address(spec, listening));
         });

@@ -40,6 +40,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -148,6 +149,9 @@ public final class ReadThroughCaches implements AutoCloseable {
         /** How many blocks of each file the last generation has used. */
         final CompletableFuture<Map<RelationFile, Integer>> usedLastTime = new CompletableFuture<>();
 
+        /** Present if the blocks were kept. They are local, so the list is not read during the start. */
+        volatile Optional<PageSource.PrewarmList> unreadList = Optional.empty();
+
         final CompletableFuture<Void> serves = new CompletableFuture<>();
 
         /** False for a replica and a standby, which must not touch the writer's pins and prewarm list. */
@@ -180,6 +184,9 @@ public final class ReadThroughCaches implements AutoCloseable {
     }
 
     private record Awaited(Manifest snapshot, Set<String> transactions) {}
+
+    /** @param source the end of the snapshot that the cache has read */
+    record KeptCache(Lsn source, long bytes) {}
 
     /**
      * @param libraries where the library is installed; PostgreSQL's user must be able to reach it and {@code place}
@@ -301,10 +308,46 @@ public final class ReadThroughCaches implements AutoCloseable {
         caches.put(pgdata, cache);
         laid.tell(agent);
         reads.execute(() -> inherit(cache, start.prewarmList()));
-        TimelineId timeline = snapshot.manifest().timeline();
+        fetchWholeFilesLater(cache, pages);
+    }
+
+    /**
+     * Like {@link #start}, for kept files whose map is in place.
+     *
+     * @param snapshot lies between the files' last source and their end
+     * @throws IOException if it lacks a block that the files may need
+     */
+    void resume(
+            PageSource.Start start,
+            PageSource pages,
+            SnapshotReader snapshot,
+            int generation,
+            long cacheLimit,
+            Path pgdata)
+            throws IOException {
+        Executor reads = (pages.isRemote() ? remoteReads : localReads).newQueue();
+        ReadThrough agent = ReadThrough.open(
+                pgdata,
+                requireShared(pgdata),
+                user,
+                timed(new SnapshotBlocks(snapshot, reads, false, BaseCache.NONE)),
+                settings.withCacheLimit(cacheLimit));
+        HotBlocks hot = new HotBlocks(start.objects(), snapshot.manifest().timeline());
+        Cache cache = new Cache(agent, start.store(), hot, reads, snapshot, generation, cacheLimit);
+        cache.unreadList = Optional.of(start.prewarmList());
+        caches.put(pgdata, cache);
+        if (!switchSource(cache, snapshot)) {
+            throw new IOException("the newest snapshot lacks blocks of the kept files: snapshot="
+                    + snapshot.manifest().end());
+        }
+        fetchWholeFilesLater(cache, pages);
+    }
+
+    private void fetchWholeFilesLater(Cache cache, PageSource pages) {
+        TimelineId timeline = cache.snapshot.manifest().timeline();
         wholeFiles.ifPresent(budget -> cache.usedLastTime.thenAcceptBoth(
                 cache.serves,
-                (used, nothing) -> agent.fetchWholeFiles(budget, () -> pages.readsBucket(timeline), used)));
+                (used, nothing) -> cache.agent.fetchWholeFiles(budget, () -> pages.readsBucket(timeline), used)));
     }
 
     /** Makes a started cache that of a generation: it pins its snapshot, and leaves a prewarm list when it ends. */
@@ -454,11 +497,17 @@ public final class ReadThroughCaches implements AutoCloseable {
         boolean moved = cache.agent.moveTo(
                 timed(new SnapshotBlocks(reader, cache.reads, false, BaseCache.NONE)),
                 reader.manifest().end(),
-                reader::blocks);
+                file -> isUnlogged(cache.agent, reader, file) ? 0 : reader.blocks(file));
         if (moved) {
             cache.snapshot = reader;
         }
         return moved;
+    }
+
+    /** Such blocks change without a new LSN, so they must never be compared with a snapshot that has their file. */
+    private static boolean isUnlogged(ReadThrough agent, SnapshotReader reader, RelationFile file) {
+        return !agent.lists(file)
+                && reader.manifest().file(file.initFork().path()).isPresent();
     }
 
     /** Fetches the blocks that the replay from {@code redo} will read. All of that WAL must be in the directory. */
@@ -474,13 +523,16 @@ public final class ReadThroughCaches implements AutoCloseable {
         Cache cache = caches.get(pgdata);
         if (cache != null) {
             cache.serves.complete(null);
-            threads.schedule(() -> startIsOver(cache), AFTER_START.toMillis(), TimeUnit.MILLISECONDS);
+            threads.schedule(() -> startIsOver(pgdata, cache), AFTER_START.toMillis(), TimeUnit.MILLISECONDS);
         }
     }
 
-    private void startIsOver(Cache cache) {
-        cache.atStart = cache.agent.used(MOST_AT_START);
-        fetchHot(cache);
+    private void startIsOver(Path pgdata, Cache cache) {
+        if (caches.get(pgdata) == cache) {
+            cache.atStart = cache.agent.used(MOST_AT_START);
+            cache.unreadList.ifPresent(list -> inherit(cache, list));
+            fetchHot(cache);
+        }
     }
 
     private static void fetchHot(Cache cache) {
@@ -589,18 +641,47 @@ public final class ReadThroughCaches implements AutoCloseable {
      * the socket.
      */
     void end(Path directory) throws IOException {
-        Optional<Cache> ended = take(directory);
-        if (ended.isPresent()) {
-            Cache cache = ended.get();
-            Optional<HotBlocks.Remembered> remembered = usedAtEnd(cache);
-            cache.agent.close();
-            if (cache.ofGeneration) {
-                threads.execute(() -> leave(cache, remembered));
-            }
-        }
+        take(directory).ifPresent(this::stop);
         Optional<Path> elsewhere = shared.find(directory);
         if (elsewhere.isPresent()) {
             FileTree.delete(elsewhere.get());
+        }
+    }
+
+    /** Ends the cache of a stopped writer, and gives its map to {@code kept}. Returns empty if the map is of no use. */
+    Optional<KeptCache> keep(Path pgdata, Path kept) throws IOException {
+        Optional<Cache> ended = take(pgdata);
+        if (ended.isEmpty()) {
+            return Optional.empty();
+        }
+        Cache cache = ended.get();
+        Lsn source;
+        // This waits for a switch that an abandoned step may be making.
+        synchronized (cache) {
+            source = cache.snapshot.manifest().end();
+        }
+        stop(cache);
+        OptionalLong bytes = cache.agent.closeForNextServer();
+        if (bytes.isEmpty()) {
+            return Optional.empty();
+        }
+        layOut(kept);
+        moveMap(pgdata, kept);
+        return Optional.of(new KeptCache(source, bytes.getAsLong()));
+    }
+
+    /** Both directories must have been {@linkplain #layOut laid out}. */
+    void moveMap(Path from, Path to) throws IOException {
+        ReadThrough.moveShared(requireShared(from), requireShared(to));
+    }
+
+    private void stop(Cache cache) {
+        // A short generation on kept files has not read the stored list, and leaves it as it is.
+        boolean keepsList = cache.unreadList.isPresent() && cache.atStart == null;
+        Optional<HotBlocks.Remembered> remembered = keepsList ? Optional.empty() : usedAtEnd(cache);
+        cache.agent.close();
+        if (cache.ofGeneration) {
+            threads.execute(() -> leave(cache, remembered));
         }
     }
 

@@ -1,5 +1,6 @@
 package io.spg99.compute.image;
 
+import io.spg99.base.file.FileTree;
 import io.spg99.postgres.OsUser;
 import io.spg99.postgres.wal.Lsn;
 import io.spg99.postgres.wal.TimelineId;
@@ -13,6 +14,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.FileTime;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -45,6 +47,11 @@ record ShutdownStateStore(ObjectStore objects, TimelineId timeline) {
     private static final Logger LOG = LoggerFactory.getLogger(ShutdownStateStore.class);
 
     private static final String STATISTICS = "pg_stat/pgstat.stat";
+
+    /** The agent writes this file before the data files, and nothing changes it later. */
+    private static final String FIRST_FILE = "pg_hba.conf";
+
+    private static final String RELATION_CACHE_NAME = "pg_internal.init";
     private static final Pattern RELATION_CACHE = Pattern.compile("(base/[0-9]+|global)/pg_internal\\.init");
 
     /**
@@ -128,11 +135,33 @@ record ShutdownStateStore(ObjectStore objects, TimelineId timeline) {
         return kind.matcher(pgdata.relativize(file).toString()).matches();
     }
 
-    /**
-     * Returns the relation cache files, and then the free space maps that were written since the server was configured.
-     */
+    /** Returns when the directory's files were taken from a snapshot. */
+    static FileTime laidAt(Path pgdata) throws IOException {
+        return Files.getLastModifiedTime(pgdata.resolve(FIRST_FILE));
+    }
+
+    /** Lets the free space maps that earlier generations have changed in kept files count as changed too. */
+    static void setLaidAt(Path pgdata, FileTime time) throws IOException {
+        Files.setLastModifiedTime(pgdata.resolve(FIRST_FILE), time);
+    }
+
+    /** Gives the relation cache files of a stopped server the names under which they survive its next start. */
+    static void setRelationCacheAside(Path pgdata) throws IOException {
+        List<Path> directories = new ArrayList<>(List.of(pgdata.resolve("global")));
+        if (Files.isDirectory(pgdata.resolve("base"), LinkOption.NOFOLLOW_LINKS)) {
+            directories.addAll(FileTree.children(pgdata.resolve("base")));
+        }
+        for (Path directory : directories) {
+            Path file = directory.resolve(RELATION_CACHE_NAME);
+            if (Files.isDirectory(directory, LinkOption.NOFOLLOW_LINKS) && Files.exists(file)) {
+                Files.move(file, directory.resolve(RELATION_CACHE_NAME + LEFT), StandardCopyOption.ATOMIC_MOVE);
+            }
+        }
+    }
+
+    /** Returns the relation cache files, and then the free space maps that were written since {@link #laidAt}. */
     private static List<Path> changed(Path pgdata, ReadThroughCaches caches) throws IOException {
-        FileTime since = Files.getLastModifiedTime(pgdata.resolve("pg_hba.conf"));
+        FileTime since = laidAt(pgdata);
         try (Stream<Path> base = Files.walk(pgdata.resolve("base"));
                 Stream<Path> global = Files.walk(pgdata.resolve("global"))) {
             List<Path> files = Stream.concat(base, global).toList();

@@ -14,6 +14,7 @@ import io.spg99.snapshot.SnapshotReader;
 import io.spg99.snapshot.SnapshotStore;
 import io.spg99.snapshot.pages.PageSource;
 import io.spg99.snapshot.readthrough.ReadThroughFigures;
+import io.spg99.snapshot.readthrough.SharedDisk;
 import io.spg99.storage.safekeeper.TimelineBase;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -250,6 +251,70 @@ public final class SnapshotFiles implements StartFiles {
             byte[] checkpoint = PgWalDirectory.shutdownCheckpoint(pgdata, control);
             shutdownStates(base).save(control.timeline(), control.shutdownEnd(), checkpoint, pgdata, caches);
         }
+    }
+
+    @Override
+    public Optional<KeptFiles> keep(TimelineBase base, Path pgdata, Path directory) throws IOException {
+        PgControl control = PgControl.read(pgdata);
+        if (!control.isShutDown() || control.systemIdentifier() != base.systemIdentifier()) {
+            return Optional.empty();
+        }
+        user.createPrivateDirectory(directory);
+        Optional<ReadThroughCaches.KeptCache> cache = caches.keep(pgdata, directory);
+        if (cache.isEmpty()) {
+            return Optional.empty();
+        }
+        Lsn end = control.shutdownEnd();
+        byte[] wal = PgWalDirectory.shutdownCheckpoint(pgdata, control);
+        ShutdownStateStore.setRelationCacheAside(pgdata);
+        KeptFiles.moveOut(pgdata, directory);
+        return Optional.of(new KeptFiles(
+                directory,
+                control.timeline(),
+                end,
+                new Estate(Map.of(), new Lsn(end.value() - wal.length), wal),
+                cache.get().source(),
+                ShutdownStateStore.laidAt(pgdata),
+                cache.get().bytes()));
+    }
+
+    @Override
+    public Chosen resume(KeptFiles kept, String image, TimelineBase base, int generation, long cacheLimit) {
+        return new Chosen() {
+            private volatile Lsn source = kept.source();
+
+            @Override
+            public Lsn end() {
+                return source;
+            }
+
+            @Override
+            public void begin(Path pgdata) throws IOException {
+                kept.moveInto(pgdata);
+                caches.moveMap(kept.directory(), pgdata);
+                ShutdownStateStore.setLaidAt(pgdata, kept.laidAt());
+            }
+
+            @Override
+            public void lay(Path pgdata) throws IOException {
+                // Nothing holds the snapshot that the files were read from, so it may be gone.
+                PageSource.Start start = pages.start(base.timeline(), kept.generation(), indexes);
+                Manifest newest = manifest(start, image, base);
+                if (newest.end().isBefore(kept.source()) || newest.end().isAfter(kept.end())) {
+                    throw new IOException("the newest snapshot does not fit the kept files: snapshot=" + newest.end()
+                            + " source=" + kept.source() + " end=" + kept.end());
+                }
+                SnapshotReader reader = new SnapshotReader(start.store(), newest, images.files(image));
+                caches.resume(start, pages, reader, generation, cacheLimit, pgdata);
+                caches.assignToGeneration(pgdata);
+                source = newest.end();
+            }
+        };
+    }
+
+    @Override
+    public void limit(SharedDisk.IdleFiles kept) {
+        caches.disk().limit(kept);
     }
 
     @Override

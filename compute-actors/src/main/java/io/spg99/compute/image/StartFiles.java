@@ -8,6 +8,7 @@ import io.spg99.postgres.confinement.AllowedPaths;
 import io.spg99.postgres.wal.Lsn;
 import io.spg99.postgres.wal.TimelineId;
 import io.spg99.snapshot.readthrough.ReadThroughFigures;
+import io.spg99.snapshot.readthrough.SharedDisk;
 import io.spg99.storage.safekeeper.TimelineBase;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -139,6 +140,28 @@ public interface StartFiles {
 
     /** Saves the shutdown state of a cleanly stopped writer, whose WAL ends with its shutdown checkpoint. Blocks. */
     void bequeath(TimelineBase base, Path pgdata) throws IOException;
+
+    /**
+     * Moves the data files of a cleanly stopped writer into {@code directory}, which must not exist. Whatever the result,
+     * both directories must be {@linkplain #remove removed} in the end. Blocks.
+     *
+     * @return empty if the files cannot be used again
+     */
+    default Optional<KeptFiles> keep(TimelineBase base, Path pgdata, Path directory) throws IOException {
+        return Optional.empty();
+    }
+
+    /**
+     * Like {@link #choose}, for a generation that begins at the end of the kept files. It does not block. The server may
+     * recover after {@link Chosen#begin}, but must get no client or Safekeeper unless {@link Chosen#lay} succeeds. Only
+     * then is {@link Chosen#end} that of the newest snapshot.
+     */
+    default Chosen resume(KeptFiles kept, String image, TimelineBase base, int generation, long cacheLimit) {
+        throw new IllegalStateException("these files are never kept: directory=" + kept.directory());
+    }
+
+    /** Limits the files of sleeping databases to the space that nothing else needs. */
+    default void limit(SharedDisk.IdleFiles kept) {}
 
     /**
      * Ends the read-through cache of a directory that no server uses any more, and removes what belongs to the directory

@@ -38,8 +38,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Chooses the node of each generation of this node's Database actors: this one, or another one with a
- * {@link GenerationHost}. A wake stays here if it fits, because that is fastest, and otherwise goes where most memory is
- * left. If it fails again and again, for example because this node's disk is full, the other nodes have their turn.
+ * {@link GenerationHost}. A wake goes to the node that has kept its directory, if it fits there. Otherwise it stays here
+ * if it fits, because that is fastest, and else goes where most memory is left. If it fails again and again, for example because this node's disk is full, the other nodes have their turn.
  *
  * <p>A candidate goes to a node that has memory for it. It prefers a node that no earlier candidate of the same writer
  * has failed on, then one that is not the writer's, then the one with the fewest generations of this node's actors.
@@ -81,6 +81,7 @@ public final class Placement
     private final BiFunction<GenerationSpec, ActorRef<GenerationEvent>, Behavior<GenerationCommand>> here;
 
     private final PeerNodes peers;
+    private final KeepingNodes keeping;
     private final RoomHints hints;
     private final Predicate<GenerationSpec> alwaysFits;
     private final Function<Optional<Address>, Optional<String>> zones;
@@ -107,12 +108,14 @@ public final class Placement
     public Placement(
             BiFunction<GenerationSpec, ActorRef<GenerationEvent>, Behavior<GenerationCommand>> here,
             PeerNodes peers,
+            KeepingNodes keeping,
             Predicate<GenerationSpec> alwaysFits,
             Function<Optional<Address>, Optional<String>> zones) {
         this.zones = zones;
         this.alwaysFits = alwaysFits;
         this.here = here;
         this.peers = peers;
+        this.keeping = keeping;
         this.hints = new RoomHints(peers);
     }
 
@@ -264,6 +267,11 @@ public final class Placement
     }
 
     @Override
+    public void discardDirectories(String databaseId, int generation) {
+        keeping.discard(databaseId, generation);
+    }
+
+    @Override
     public void countRefusal() {
         peers.memoryHere().ifPresent(MemoryLedger::refused);
     }
@@ -311,7 +319,17 @@ public final class Placement
                 && (alwaysFits.test(spec)
                         || fits(trusted, bytes, spec.urgency()).values().stream()
                                 .anyMatch(fit -> fit != Fit.NO));
-        return forWake(spec, othersWillDo ? trusted : all);
+        List<Place> usable = othersWillDo ? trusted : all;
+        return withDirectory(spec, usable).orElseGet(() -> forWake(spec, usable));
+    }
+
+    /** A start that has failed there has used the directory up. */
+    private Optional<Place> withDirectory(GenerationSpec spec, List<Place> usable) {
+        Optional<Address> node = keeping.otherNodeOf(spec.databaseId()).filter(any -> spec.failures() == 0);
+        return usable.stream()
+                .filter(place -> node.isPresent() && place.elsewhere().equals(node))
+                .filter(place -> hasFreeMemory(hints.fit(node, hints.atStart(spec.profile()), spec.urgency())))
+                .findFirst();
     }
 
     private Place forWake(GenerationSpec spec, List<Place> usable) {

@@ -64,6 +64,9 @@ public interface Relocation {
     /** Keeps the database's next servers away from the node of this generation for a while, if there are other nodes. */
     default void avoidNodeOf(String databaseId, int generation) {}
 
+    /** Lets no node keep the directory of this generation, or of an earlier one, for the next wake. */
+    default void discardDirectories(String databaseId, int generation) {}
+
     /** Counts a wake that was given up because no node had memory for it. */
     default void countRefusal() {}
 

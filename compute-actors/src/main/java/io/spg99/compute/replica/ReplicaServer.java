@@ -13,6 +13,7 @@ import io.spg99.compute.limit.WriteLimits;
 import io.spg99.compute.log.LogLine;
 import io.spg99.compute.server.ComputeNode;
 import io.spg99.compute.server.Follower;
+import io.spg99.compute.server.GenerationCleanup;
 import io.spg99.compute.server.GenerationFiles;
 import io.spg99.compute.server.Prefetch;
 import io.spg99.compute.server.ServerUsage;
@@ -233,7 +234,7 @@ public final class ReplicaServer {
         try {
             follower.wal().ifPresent(WalProvider.Following::stop);
         } finally {
-            node.cleanup().remove(spec, false, true);
+            node.cleanup().remove(spec, GenerationCleanup.Saved.NOTHING, true);
         }
         follower.releaseHold();
     }

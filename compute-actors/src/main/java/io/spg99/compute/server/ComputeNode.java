@@ -125,7 +125,7 @@ public class ComputeNode implements AutoCloseable {
         this.queries =
                 new AgentQueries(runDirectory::pgdata, programs.statistics().isPresent());
         this.disk = new DiskShares(runDirectory.root(), images::cache);
-        this.cleanup = new GenerationCleanup(runDirectory, images, launcher, logs, disk);
+        this.cleanup = new GenerationCleanup(runDirectory, images, launcher, logs, disk, clock);
         this.files = new GenerationFiles(runDirectory, images, wal, user, blocking);
         this.provisioner = new ServerProvisioner(
                 runDirectory,
@@ -320,6 +320,11 @@ public class ComputeNode implements AutoCloseable {
 
     public GenerationCleanup cleanup() {
         return cleanup;
+    }
+
+    /** Keeps nothing until it is opened. */
+    public KeptDirectories kept() {
+        return cleanup.kept();
     }
 
     public GenerationFiles files() {

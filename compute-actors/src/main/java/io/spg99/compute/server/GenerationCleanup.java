@@ -1,6 +1,7 @@
 package io.spg99.compute.server;
 
 import io.spg99.base.file.FileTree;
+import io.spg99.base.thread.Blocking;
 import io.spg99.compute.disk.DiskShares;
 import io.spg99.compute.image.StartFiles;
 import io.spg99.compute.spec.GenerationSpec;
@@ -10,10 +11,15 @@ import java.io.IOException;
 import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -22,17 +28,38 @@ public final class GenerationCleanup {
 
     private static final Logger LOG = LoggerFactory.getLogger(GenerationCleanup.class);
 
+    /** A stopping node waits this long for the deletion of its kept directories. The next run deletes the rest. */
+    private static final Duration CLOSE_LIMIT = Duration.ofSeconds(2);
+
+    public enum Saved {
+        NOTHING,
+        SHUTDOWN_STATE,
+        /** The node also keeps the data files. They must not differ from the WAL, as unsettled sequences do. */
+        FILES
+    }
+
     private final RunDirectory run;
     private final StartFiles images;
     private final PostgresLauncher launcher;
     private final ServerLogs logs;
     private final DiskShares disk;
     private final Trash trash;
+    private final KeptDirectories kept;
+
+    /** Kept directories have a thread of their own, so that they make room at once and their table never blocks. */
+    private final ExecutorService keptDeleter = Executors.newSingleThreadExecutor(
+            Thread.ofPlatform().name("kept-directories").daemon().factory());
 
     /** The data directories of generations that may have processes. */
     private final Set<Path> inUse = ConcurrentHashMap.newKeySet();
 
-    GenerationCleanup(RunDirectory run, StartFiles images, PostgresLauncher launcher, ServerLogs logs, DiskShares disk)
+    GenerationCleanup(
+            RunDirectory run,
+            StartFiles images,
+            PostgresLauncher launcher,
+            ServerLogs logs,
+            DiskShares disk,
+            InstantSource clock)
             throws IOException {
         this.run = run;
         this.images = images;
@@ -40,12 +67,20 @@ public final class GenerationCleanup {
         this.logs = logs;
         this.disk = disk;
         this.trash = new Trash(run.trash());
+        this.kept = new KeptDirectories(this::deleteKept, clock);
+        images.limit(kept);
+        disk.whenShort(() -> kept.shrinkTo(0));
+    }
+
+    KeptDirectories kept() {
+        return kept;
     }
 
     /** Records that the generation may have processes and take space on the disk until it is removed. */
     void track(GenerationSpec spec) {
         Path pgdata = run.pgdata(spec);
         inUse.add(pgdata);
+        kept.onStarting(spec);
         String databaseId = GenerationSpec.databaseOf(spec);
         Optional<String> tenant =
                 databaseId.equals(GenerationSpec.SYSTEM_DATABASE_ID) ? Optional.empty() : Optional.of(spec.tenant());
@@ -55,11 +90,19 @@ public final class GenerationCleanup {
     /**
      * Ends a generation's processes, and moves its data directory to the {@link Trash}.
      *
-     * @param saveShutdownState whether to save the state of a clean shutdown for the next generation
+     * @param saved what the generation leaves for the next one, if its server has shut down cleanly
      * @param mayHaveProcesses whether to search for processes, which reads two files for each process of the machine
      * @return true if PostgreSQL had shut down cleanly, or was never started
      */
-    public boolean remove(GenerationSpec spec, boolean saveShutdownState, boolean mayHaveProcesses) throws IOException {
+    public boolean remove(GenerationSpec spec, Saved saved, boolean mayHaveProcesses) throws IOException {
+        try {
+            return removeFiles(spec, saved, mayHaveProcesses);
+        } finally {
+            kept.onEnded(spec);
+        }
+    }
+
+    private boolean removeFiles(GenerationSpec spec, Saved saved, boolean mayHaveProcesses) throws IOException {
         Path pgdata = run.pgdata(spec);
         disk.remove(pgdata);
         boolean clean = isShutDown(pgdata);
@@ -70,8 +113,11 @@ public final class GenerationCleanup {
         inUse.remove(pgdata);
         logs.forget(spec);
         launcher.removeLimits(spec);
-        if (saveShutdownState && clean && Files.exists(PgControl.file(pgdata))) {
+        if (saved != Saved.NOTHING && clean && Files.exists(PgControl.file(pgdata))) {
             saveShutdownState(spec, pgdata);
+            if (saved == Saved.FILES && !mayHaveProcesses && kept.mayKeep(spec)) {
+                keep(spec, pgdata);
+            }
         }
         images.release(pgdata);
         trash.add(pgdata, images::remove);
@@ -95,6 +141,8 @@ public final class GenerationCleanup {
 
     /** Gives the trash a moment to empty. */
     void close() {
+        kept.close();
+        Blocking.shutDown(keptDeleter, CLOSE_LIMIT, keptDeleter::shutdownNow);
         trash.close();
     }
 
@@ -131,6 +179,34 @@ public final class GenerationCleanup {
                     spec.databaseId(),
                     spec.generation(),
                     e.toString());
+        }
+    }
+
+    /** A failure only makes the next wake a cold one. */
+    private void keep(GenerationSpec spec, Path pgdata) {
+        Path directory = run.newKept(spec);
+        try {
+            images.keep(spec.base(), pgdata, directory)
+                    .ifPresentOrElse(files -> kept.add(spec, files), () -> kept.delete(directory));
+        } catch (IOException e) {
+            LOG.info("cannot keep the files for the next wake: database={} reason={}", spec.databaseId(), e.toString());
+            kept.delete(directory);
+        }
+    }
+
+    private void deleteKept(Path directory, Runnable after) {
+        try {
+            keptDeleter.execute(() -> {
+                try {
+                    images.remove(directory);
+                } catch (IOException e) {
+                    LOG.warn("a kept directory stays until the next start: directory={}", directory, e);
+                } finally {
+                    after.run();
+                }
+            });
+        } catch (RejectedExecutionException e) {
+            LOG.debug("the node is stopping, so its next run deletes this: directory={}", directory, e);
         }
     }
 

@@ -16,6 +16,11 @@ public record Prefetch<T>(FutureTask<T> task) {
         return new Prefetch<>(task);
     }
 
+    /** Returns one whose result is known already. */
+    public static <T> Prefetch<T> of(T result) {
+        return start(Runnable::run, () -> result);
+    }
+
     boolean isDone() {
         return task.isDone();
     }

@@ -23,6 +23,7 @@ import java.util.stream.Stream;
  * &lt;run&gt;/&lt;databaseId&gt;/&lt;generation&gt;   PGDATA
  * &lt;run&gt;/.tls                        the node's identity, for PostgreSQL to read
  * &lt;run&gt;/.spare                      data directories of spare servers
+ * &lt;run&gt;/.kept                       data files of sleeping databases, see {@link KeptDirectories}
  * &lt;run&gt;/.trash                      data directories that are being deleted
  * &lt;run&gt;/.commit-latency             see {@link CommitLatency}; servers find it relative to their data directory
  * &lt;run&gt;/.limit-counters             see {@code LimitCounters}; servers find it in the same way
@@ -71,6 +72,11 @@ public final class RunDirectory {
         return root.resolve(SPARE_DIRECTORY);
     }
 
+    /** Returns a path that no directory has had. */
+    Path newKept(GenerationSpec spec) {
+        return root.resolve(".kept").resolve(fileName(spec.databaseId()) + "-" + UUID.randomUUID());
+    }
+
     Path trash() {
         return root.resolve(TRASH_DIRECTORY);
     }
@@ -88,9 +94,10 @@ public final class RunDirectory {
         return dataDirectories().stream().anyMatch(pgdata -> portOf(pgdata).equals(Integer.toString(port)));
     }
 
-    /** Returns the data directories of all servers, among some other paths. Blocks. */
+    /** Returns the data directories of all generations. Blocks. */
     List<Path> dataDirectories() {
         return children(root).stream()
+                .filter(database -> !String.valueOf(database.getFileName()).startsWith("."))
                 .flatMap(database -> children(database).stream())
                 .toList();
     }

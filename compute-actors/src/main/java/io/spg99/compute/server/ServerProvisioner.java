@@ -2,8 +2,11 @@ package io.spg99.compute.server;
 
 import io.spg99.base.file.FileTree;
 import io.spg99.base.thread.IoSupplier;
+import io.spg99.compute.image.Estate;
+import io.spg99.compute.image.KeptFiles;
 import io.spg99.compute.image.StartFiles;
 import io.spg99.compute.spec.GenerationSpec;
+import io.spg99.compute.spec.Recovery;
 import io.spg99.compute.spec.ServerProfile;
 import io.spg99.postgres.PostgresBinaries;
 import io.spg99.postgres.PostgresProcess;
@@ -25,8 +28,9 @@ public final class ServerProvisioner implements AutoCloseable {
      * @param held  the server that waits there for the other files, if one can be held
      * @param port  the port on which that server listens
      * @param files the files that are still to be written
+     * @param kept  present if the directory has the files that the last writer has left; it has that writer's last WAL
      */
-    public record Directory(Optional<PostgresProcess> held, int port, StartFiles.Chosen files) {}
+    public record Directory(Optional<PostgresProcess> held, int port, StartFiles.Chosen files, Optional<Estate> kept) {}
 
     private final RunDirectory run;
     private final StartFiles images;
@@ -74,6 +78,27 @@ public final class ServerProvisioner implements AutoCloseable {
                 () -> images.choose(spec.image(), spec.base(), spec.generation(), spec.previous(), cacheLimit));
     }
 
+    /** Creates the directory from kept files if they are where the generation begins, and else as usual. Blocks. */
+    public Directory provision(
+            GenerationSpec spec, IoSupplier<Integer> freePort, boolean mayTakeSpare, Recovery recovery)
+            throws IOException {
+        Optional<KeptFiles> kept = cleanup.kept().take(spec, recovery);
+        if (kept.isEmpty()) {
+            return provision(spec, freePort, mayTakeSpare);
+        }
+        try {
+            StartFiles.Chosen files = images.resume(
+                    kept.get(),
+                    spec.image(),
+                    spec.base(),
+                    spec.generation(),
+                    spec.profile().cacheLimitBytes());
+            return provision(spec, freePort, mayTakeSpare, Prefetch.of(files), kept.map(KeptFiles::checkpoint));
+        } finally {
+            cleanup.kept().delete(kept.get().directory());
+        }
+    }
+
     /** Creates the directory, with the control file of the snapshot that {@code choose} returns. Blocks. */
     public Directory provision(GenerationSpec spec, IoSupplier<Integer> freePort, Callable<StartFiles.Chosen> choose)
             throws IOException {
@@ -83,8 +108,17 @@ public final class ServerProvisioner implements AutoCloseable {
     private Directory provision(
             GenerationSpec spec, IoSupplier<Integer> freePort, boolean mayTakeSpare, Callable<StartFiles.Chosen> choose)
             throws IOException {
+        return provision(spec, freePort, mayTakeSpare, Prefetch.start(blocking, choose), Optional.empty());
+    }
+
+    private Directory provision(
+            GenerationSpec spec,
+            IoSupplier<Integer> freePort,
+            boolean mayTakeSpare,
+            Prefetch<StartFiles.Chosen> choice,
+            Optional<Estate> kept)
+            throws IOException {
         PostgresBinaries programs = launcher.programs(spec.image());
-        Prefetch<StartFiles.Chosen> choice = Prefetch.start(blocking, choose);
         Path pgdata = run.pgdata(spec);
         cleanup.track(spec);
         FileTree.makeOpen(run.database(spec));
@@ -105,18 +139,24 @@ public final class ServerProvisioner implements AutoCloseable {
         try {
             configuration.writeAccess(spec, pgdata);
             int port = freePort.get();
+            if (kept.isPresent()) {
+                // A postmaster that proceeds reads the directories that this replaces.
+                choice.result().begin(pgdata);
+            }
             if (server.isPresent()) {
                 server.get().logTo(logs.sink(spec));
                 launcher.proceed(server.get(), spec, port);
             }
             StartFiles.Chosen files = choice.result();
-            files.begin(pgdata);
+            if (kept.isEmpty()) {
+                files.begin(pgdata);
+            }
             AgentStatus.of(spec, files.end(), Optional.empty()).write(pgdata);
             if (held && server.isEmpty()) {
                 server = Optional.of(launcher.launchHeld(spec));
                 launcher.proceed(server.get(), spec, port);
             }
-            return new Directory(server, port, files);
+            return new Directory(server, port, files, kept);
         } catch (IOException | RuntimeException e) {
             server.ifPresent(PostgresProcess::kill);
             throw e;

@@ -57,6 +57,15 @@ class PlacementTest {
                     return build.equals("there");
                 }
             },
+            new KeepingNodes() {
+                @Override
+                public Optional<Address> otherNodeOf(String databaseId) {
+                    return Optional.empty();
+                }
+
+                @Override
+                public void discard(String databaseId, int generation) {}
+            },
             spec -> false,
             node -> Optional.empty());
 

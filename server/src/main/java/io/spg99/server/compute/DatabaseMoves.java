@@ -7,6 +7,8 @@ import io.spg99.compute.generation.GenerationCommand;
 import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.compute.placement.GenerationHost;
 import io.spg99.compute.placement.HostedRun;
+import io.spg99.compute.placement.KeepingNodes;
+import io.spg99.compute.placement.KeptDirectoryExchange;
 import io.spg99.compute.placement.Placement;
 import io.spg99.compute.server.ComputeNode;
 import io.spg99.compute.spec.GenerationSpec;
@@ -64,7 +66,12 @@ final class DatabaseMoves implements GenerationHost.Listener {
                 node.resources().storage().builds()::names,
                 Optional.of(compute.memory()),
                 (member, build) -> DeclaredBuilds.has(Cluster.get(node.system()), member, build));
-        this.placement = new Placement(here, states, isSystem, member -> zoneOf(Cluster.get(node.system()), member));
+        KeepingNodes keeping = KeptDirectoryExchange.start(
+                actor -> node.spawn(actor, "kept-directories", OnFailure.END_NODE),
+                compute.kept(),
+                states::takesGenerationsHere);
+        this.placement =
+                new Placement(here, states, keeping, isSystem, member -> zoneOf(Cluster.get(node.system()), member));
         this.memory = compute.memory();
         states.reportLightUse(compute.cpu()::hasLightUse);
         // The statements, commits and reads of other nodes' databases pass through these roles.

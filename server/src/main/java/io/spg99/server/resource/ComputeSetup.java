@@ -201,6 +201,7 @@ public final class ComputeSetup {
         }
         compute.memory().use(capacity);
         CapacityMetrics.register(compute.memory(), meters);
+        compute.kept().measure(meters);
         if (config.getBoolean("spg99.compute.share-cpu")) {
             compute.cpu().start();
         }

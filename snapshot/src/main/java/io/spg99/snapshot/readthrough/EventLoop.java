@@ -11,6 +11,8 @@ import java.time.Duration;
 import java.util.Iterator;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -33,6 +35,7 @@ final class EventLoop {
     private final Selector selector;
     private final Duration retryPause;
     private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
+    private final CountDownLatch ended = new CountDownLatch(1);
     private volatile boolean closed;
 
     /** @param selector belongs to the loop once it has been started */
@@ -78,6 +81,16 @@ final class EventLoop {
         selector.wakeup();
     }
 
+    /** Returns false if the thread has not ended in time. */
+    boolean awaitEnd(Duration limit) {
+        try {
+            return ended.await(limit.toMillis(), TimeUnit.MILLISECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return false;
+        }
+    }
+
     private void run(Closeable last) {
         try {
             while (!closed) {
@@ -99,6 +112,7 @@ final class EventLoop {
         } finally {
             closed = true;
             closeAll(last);
+            ended.countDown();
         }
     }
 

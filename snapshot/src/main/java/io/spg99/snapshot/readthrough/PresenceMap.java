@@ -260,6 +260,12 @@ final class PresenceMap {
                 || (int) WORD.getVolatile(bytes, TAKEN_OFFSET) >= bytes.getInt(PAGES_OFFSET);
     }
 
+    /** Returns whether half of the entries or of the pages are used. Only a new map gets them back. */
+    boolean isHalfFull() {
+        return (int) WORD.getVolatile(bytes, ADDED_OFFSET) >= room / 2
+                || (int) WORD.getVolatile(bytes, TAKEN_OFFSET) >= bytes.getInt(PAGES_OFFSET) / 2;
+    }
+
     RelationFile file(int index) {
         int entry = entry(index);
         int forkSegment = bytes.getInt(entry + 8);
@@ -495,6 +501,42 @@ final class PresenceMap {
                 change(file, block, CHECKING, DIRTY_UNUSED);
             }
         }
+    }
+
+    /**
+     * Resets the counters and the marks of use for another server. Nothing else may use the map.
+     *
+     * @return false if a block is claimed, because the holder of that claim may still change the map
+     */
+    boolean forgetUse() {
+        LONG.setVolatile(bytes, HITS_OFFSET, 0L);
+        LONG.setVolatile(bytes, WRITTEN_OFFSET, 0L);
+        for (int file = 0; file < files(); file++) {
+            int extent = extent(file);
+            for (int block = nextKnown(file, 0, extent);
+                    block < extent;
+                    block = nextKnown(file, block + PER_WORD - block % PER_WORD, extent)) {
+                int states = states(file, block);
+                int local = flags(states, READABLE);
+                if (((flags(states, FILLING) | flags(states, WRITING)) & ~local) != 0) {
+                    return false;
+                }
+                if ((states & local) != 0) {
+                    WORD.setVolatile(bytes, word(file, block), states & ~local);
+                }
+            }
+        }
+        return true;
+    }
+
+    /**
+     * Takes the name from an added entry, so that the next file of that name is tracked again. No relation has the number
+     * zero. Nothing else may use the map.
+     */
+    void retire(int index) {
+        WORD.setVolatile(bytes, entry(index) + PLACE_OFFSET, GONE);
+        WORD.setVolatile(bytes, entry(index) + TOUCHED_OFFSET, 0);
+        WORD.setVolatile(bytes, entry(index) + 4, 0);
     }
 
     /** Returns the listed files that are not in the data directory yet. */

@@ -7,11 +7,14 @@ import java.nio.ByteBuffer;
 import java.nio.channels.Selector;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -42,6 +45,14 @@ public final class ReadThrough implements AutoCloseable {
     private static final String MAP = "map";
     private static final String SOCKET = "socket";
     private static final String IMAGE = "image";
+
+    /** The library allocates about this much of a map. */
+    private static final long MAP_BYTES = 2 << 20;
+
+    /** By default, ext4 has one inode for so many bytes. An empty file uses up that part of the disk too. */
+    private static final long BYTES_PER_FILE = 16 << 10;
+
+    private static final Duration END_LIMIT = Duration.ofSeconds(1);
 
     private final Path pgdata;
     private final Path shared;
@@ -436,6 +447,43 @@ public final class ReadThrough implements AutoCloseable {
         close();
         files.close();
         sweep.awaitEnd();
+    }
+
+    /**
+     * Stops serving, and prepares the map for the next server over the same files, whose agent will {@link #open} it. The
+     * last server must have ended. Blocks.
+     *
+     * @return about how many bytes of the disk the files take; empty if the map must not be used again
+     */
+    public OptionalLong closeForNextServer() throws IOException {
+        closeAndWait();
+        if (!loop.awaitEnd(END_LIMIT) || map.isHalfFull() || !map.forgetUse()) {
+            return OptionalLong.empty();
+        }
+        long bytes = MAP_BYTES;
+        for (int index = 0; index < map.files(); index++) {
+            if (map.place(index) == PresenceMap.HERE) {
+                bytes += BYTES_PER_FILE + (long) map.local(index).resident() * RelationFile.BLOCK;
+                if (index >= map.listed() && isResetAtStart(map.file(index))) {
+                    map.retire(index);
+                }
+            }
+        }
+        return OptionalLong.of(bytes);
+    }
+
+    /** Recovery removes the forks of an unlogged relation, and creates them again under the same names. */
+    private boolean isResetAtStart(RelationFile file) {
+        return file.fork() != RelationFile.Fork.INIT
+                && Files.exists(pgdata.resolve(file.initFork().path()));
+    }
+
+    /** Renames what an ended agent has left in its {@code shared} directory into another one. */
+    public static void moveShared(Path from, Path to) throws IOException {
+        Files.move(from.resolve(MAP), to.resolve(MAP), StandardCopyOption.ATOMIC_MOVE);
+        if (Files.isSymbolicLink(from.resolve(IMAGE))) {
+            Files.move(from.resolve(IMAGE), to.resolve(IMAGE), StandardCopyOption.ATOMIC_MOVE);
+        }
     }
 
     /** Stops serving, without blocking. The files stay, and reads of missing blocks wait for another agent. */

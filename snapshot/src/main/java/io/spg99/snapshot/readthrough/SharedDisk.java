@@ -5,6 +5,7 @@ import java.io.File;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongUnaryOperator;
@@ -38,6 +39,9 @@ public final class SharedDisk implements AutoCloseable {
     /** A cache that fills at full speed can take about this many blocks (1 GiB) in a quiet interval. */
     private static final long NEAR_BLOCKS = 1L << 17;
 
+    /** Idle files may take this part of the free space within the reserve, or a well-filled disk could have none. */
+    private static final int IDLE_PARTS = 16;
+
     private static final Duration BUSY_INTERVAL = Duration.ofMillis(100);
 
     /** This interval applies while all caches are far below their shares. */
@@ -65,7 +69,18 @@ public final class SharedDisk implements AutoCloseable {
         }
     }
 
+    /** Files that no server uses. Their space counts as free, so they go before any cache must give something back. */
+    public interface IdleFiles {
+
+        /** Returns what they take, with those that are still being deleted. */
+        long bytes();
+
+        /** Begins to delete as many as is needed for the rest to fit. Does not block. */
+        void shrinkTo(long bytes);
+    }
+
     private final Supplier<List<ReadThrough>> caches;
+    private volatile Optional<IdleFiles> idle = Optional.empty();
     private final CountDownLatch closed = new CountDownLatch(1);
 
     /** @param caches returns those that are on the disk now */
@@ -83,6 +98,11 @@ public final class SharedDisk implements AutoCloseable {
         Thread.ofPlatform().name("shared-disk").daemon().start(() -> run(directory.toFile(), nearlyFull, leastFree));
     }
 
+    /** Limits these files from now on. */
+    public void limit(IdleFiles files) {
+        idle = Optional.of(files);
+    }
+
     private void run(File disk, LongUnaryOperator nearlyFull, LongUnaryOperator leastFree) {
         try {
             Duration pause = Duration.ZERO;
@@ -91,7 +111,10 @@ public final class SharedDisk implements AutoCloseable {
                 try {
                     long total = DiskSize.of(disk);
                     long free = disk.getUsableSpace();
-                    long spare = total == 0 ? -UNKNOWN_SHORTAGE : free - reserve(total, nearlyFull.applyAsLong(total));
+                    long warned = nearlyFull.applyAsLong(total);
+                    long lendable = idle.map(files -> shrink(files, total, free, warned))
+                            .orElse(0L);
+                    long spare = total == 0 ? -UNKNOWN_SHORTAGE : free + lendable - reserve(total, warned);
                     long room = total == 0 ? ANY_ROOM : (free - leastFree.applyAsLong(total)) / RelationFile.BLOCK;
                     if (lend(spare / RelationFile.BLOCK, room)) {
                         pause = BUSY_INTERVAL;
@@ -107,7 +130,21 @@ public final class SharedDisk implements AutoCloseable {
 
     /** Returns the bytes that are never lent: more than any other user of the disk wants to be free. */
     static long reserve(long total, long nearlyFull) {
-        return Math.max(2 * nearlyFull, Math.max(total / RESERVE_PARTS, Math.min(SMALL_DISK_RESERVE, total / 2)));
+        return Math.max(total / RESERVE_PARTS, leastReserve(total, nearlyFull));
+    }
+
+    /** With less free space, a warning or a limit on WAL is near. */
+    private static long leastReserve(long total, long nearlyFull) {
+        return Math.max(2 * nearlyFull, Math.min(SMALL_DISK_RESERVE, total / 2));
+    }
+
+    /** Limits the idle files to what is not needed, and returns how many of their bytes the caches may claim. */
+    static long shrink(IdleFiles files, long total, long free, long nearlyFull) {
+        long taken = files.bytes();
+        long withinReserve = Math.max(0, free + taken - leastReserve(total, nearlyFull)) / IDLE_PARTS;
+        long beyondReserve = free + taken - reserve(total, nearlyFull);
+        files.shrinkTo(Math.min(total / 2, Math.max(withinReserve, beyondReserve)));
+        return Math.max(0, taken - withinReserve);
     }
 
     /**

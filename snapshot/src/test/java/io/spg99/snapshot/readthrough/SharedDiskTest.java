@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.spg99.snapshot.readthrough.SharedDisk.Claim;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 class SharedDiskTest {
@@ -54,5 +55,31 @@ class SharedDiskTest {
         assertEquals(5L << 30, SharedDisk.reserve(20L << 30, 1L << 30));
         assertEquals(256L << 30, SharedDisk.reserve(1L << 40, 3L << 30), "well above the 15 % of a kubelet");
         assertEquals(400L << 30, SharedDisk.reserve(1L << 40, 200L << 30));
+    }
+
+    @Test
+    void givenIdleFiles_whenTheDiskFills_thenTheyCountAsFreeAndAreGoneBeforeHealthWarns() {
+        long gib = 1L << 30;
+        AtomicLong limit = new AtomicLong();
+        SharedDisk.IdleFiles files = new SharedDisk.IdleFiles() {
+            @Override
+            public long bytes() {
+                return 4 * gib;
+            }
+
+            @Override
+            public void shrinkTo(long bytes) {
+                limit.set(bytes);
+            }
+        };
+
+        SharedDisk.shrink(files, 100 * gib, 90 * gib, 3 * gib);
+        assertEquals(50 * gib, limit.get(), "half of the disk at most");
+        SharedDisk.shrink(files, 100 * gib, 24 * gib, 3 * gib);
+        assertEquals(3 * gib, limit.get(), "what leaves a quarter free");
+        assertEquals(3 * gib, SharedDisk.shrink(files, 100 * gib, 18 * gib, 3 * gib), "caches may claim the rest");
+        assertEquals(gib, limit.get(), "a small part of the reserve");
+        SharedDisk.shrink(files, 100 * gib, 2 * gib, 3 * gib);
+        assertEquals(0, limit.get());
     }
 }

@@ -50,6 +50,11 @@ public record DatabaseContext(
         return services.relocation().nodeOf(id, generation).orElse(services.workerId());
     }
 
+    /** Makes the next wake a cold one: no node keeps the directory of this generation, or of an earlier one. */
+    public void discardDirectories(int generation) {
+        services.relocation().discardDirectories(id, generation);
+    }
+
     public TimelineHistories histories() {
         return services.historyServices().timelines();
     }

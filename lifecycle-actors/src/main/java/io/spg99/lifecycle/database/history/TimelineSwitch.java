@@ -120,6 +120,7 @@ public record TimelineSwitch(
 
     private void onReplaced(Existing database, Base former, boolean fullyArchived) {
         forgetTimeline.run();
+        actor.discardDirectories(database.nextGeneration() - 1);
         pools.tell(PoolsCommand.Admit.INSTANCE);
         if (fullyArchived) {
             disposal.deleteFromSafekeepers(former);

@@ -154,6 +154,7 @@ public record Deletions(
         List<DatabaseEvent> events = new ArrayList<>(stop.events());
         events.add(new DatabaseHidden(now.plus(period), now));
         return new DatabaseStep.Go(reason, events, state -> {
+            actor.discardDirectories(database.generation());
             demand.clearDeferredWake();
             pools.tell(new PoolsCommand.WriterGone(LeaseEvent.Reason.DELETED));
             pools.refuseDuringDeletion();

@@ -136,6 +136,9 @@ public final class Removal {
 
     /** Removes the first part that is still there. The writer must have ended. */
     public void resume(Existing database) {
+        if (part == Part.FORMER_TIMELINES) {
+            actor.discardDirectories(database.generation());
+        }
         switch (part) {
             case FORMER_TIMELINES ->
                 database.timelines().former().stream()

@@ -86,7 +86,11 @@ public final class Restarting {
     }
 
     public DatabaseStep.Go onRestart(Restart request) {
-        return DatabaseStep.act(() -> open.add(request));
+        return DatabaseStep.act(() -> {
+            // A restart must cure a server whose local files are damaged.
+            actor.discardDirectories(request.generation());
+            open.add(request);
+        });
     }
 
     /** The stop is the later request, so it wins and the database stays asleep. */
@@ -138,6 +142,7 @@ public final class Restarting {
 
     private void drain(Existing database) {
         writer = database.generation();
+        actor.discardDirectories(writer);
         stage = Stage.DRAINING;
         maintenance.interrupt();
         if (stopping.canDrain(database) && !database.scaleState().frozen()) {

@@ -112,6 +112,7 @@ public final class Stopping {
     public DatabaseStep.Go onStop(Existing database, ActorRef<DatabaseReply> replyTo) {
         StopCause cause = StopCause.REQUESTED;
         demand.suspendSubscriptions();
+        actor.discardDirectories(database.generation());
         return switch (database.lifecycle()) {
             case READY ->
                 status.acceptAfter(
@@ -453,6 +454,9 @@ public final class Stopping {
                     cancelDeferred();
                     pools.tell(gone);
                     maintenance.forget();
+                    if (cause != StopCause.IDLE) {
+                        actor.discardDirectories(database.generation());
+                    }
                     if (cause == StopCause.RESTORE && !movesCleanly(database)) {
                         // A clean shutdown would only make clients wait for a state that is being replaced.
                         computes.killWriter();

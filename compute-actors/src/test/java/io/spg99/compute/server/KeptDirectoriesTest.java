@@ -1,0 +1,207 @@
+package io.spg99.compute.server;
+
+import static io.spg99.compute.generation.GenerationFixtures.generationSpec;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.spg99.compute.generation.GenerationMessagesTest;
+import io.spg99.compute.image.Estate;
+import io.spg99.compute.image.KeptFiles;
+import io.spg99.compute.placement.KeepingNodes;
+import io.spg99.compute.placement.KeptDirectoryExchange;
+import io.spg99.compute.spec.GenerationSpec;
+import io.spg99.compute.spec.Recovery;
+import io.spg99.compute.spec.ServerProfile;
+import io.spg99.postgres.wal.Lsn;
+import io.spg99.postgres.wal.TimelineId;
+import io.spg99.postgres.wal.WalHistory;
+import io.spg99.storage.safekeeper.TimelineBase;
+import io.spg99.testrules.MutableClock;
+import io.spg99.testrules.Waits;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.junit.jupiter.api.Test;
+
+class KeptDirectoriesTest {
+
+    private static final Lsn END = new Lsn(0x4000078);
+
+    private final MutableClock clock = new MutableClock();
+    private final List<String> deleted = new CopyOnWriteArrayList<>();
+    private final List<Runnable> deletions = new CopyOnWriteArrayList<>();
+    private final KeptDirectories kept = table();
+
+    private static final class NoOtherNodes implements KeptDirectories.Listener {
+        @Override
+        public void onKept(String databaseId, int generation) {}
+
+        @Override
+        public void onStarted(String databaseId, int generation) {}
+    }
+
+    @Test
+    void givenKeptFiles_whenAGenerationBeginsAtTheirEnd_thenOnlyThatOneGetsThem() {
+        keep(kept, "a", 4, 100);
+
+        assertEquals(Optional.of(files("a", 4, 100)), kept.take(spec("a", 7), recovery(4, END)));
+
+        assertEquals(Optional.empty(), kept.take(spec("a", 8), recovery(4, END)));
+        assertEquals(List.of(), deleted);
+    }
+
+    @Test
+    void givenKeptFiles_whenTheHistoryDiffersInAnyWay_thenTheyAreDeleted() {
+        TimelineBase base = GenerationMessagesTest.BASE;
+        TimelineBase restored = new TimelineBase(
+                new TimelineId("ff".repeat(16)),
+                base.systemIdentifier(),
+                base.segmentSize(),
+                base.start(),
+                new byte[3]);
+        TimelineBase other = new TimelineBase(base.timeline(), 99, base.segmentSize(), base.start(), new byte[3]);
+
+        assertRefused(spec("a", 6), recovery(5, END));
+        assertRefused(spec("a", 5), recovery(4, END.plus(8)));
+        // The quorum has not got the shutdown checkpoint.
+        assertRefused(spec("a", 5), recovery(4, new Lsn(0x4000000)));
+        assertRefused(spec("image", restored), recovery(4, END));
+        assertRefused(spec("image", other), recovery(4, END));
+        assertRefused(spec("other", base), recovery(4, END));
+    }
+
+    @Test
+    void givenAGenerationThatIsEnding_whenItsFilesAreDiscardedBeforeTheyAreListed_thenOnlyALaterOneIsKept() {
+        kept.onStarting(spec("a", 4));
+        assertTrue(kept.mayKeep(spec("a", 4)));
+
+        kept.discard("a", 4);
+        kept.add(spec("a", 4), files("a", 4, 100));
+
+        assertEquals(List.of("a-4"), deleted);
+        keep(kept, "a", 5, 100);
+        kept.discard("a", 4);
+        assertTrue(kept.has(spec("a", 6)), "a late request is harmless");
+    }
+
+    @Test
+    void givenTheSystemDatabaseOrAClosedNode_whenAGenerationEnds_thenNothingIsKept() {
+        keep(kept, "a", 4, 100);
+        keep(kept, GenerationSpec.SYSTEM_DATABASE_ID, 4, 100);
+
+        kept.close();
+        keep(kept, "b", 4, 100);
+
+        assertEquals(List.of("system-4", "a-4", "b-4"), deleted);
+    }
+
+    @Test
+    void givenTooManyOrTooOldDirectories_thenTheOldestGo() {
+        Instant first = clock.instant();
+        for (int i = 0; i <= KeptDirectories.MOST; i++) {
+            keep(kept, "db" + i, 4, 100);
+            clock.advance(Duration.ofSeconds(1));
+        }
+        assertEquals(List.of("db0-4"), deleted);
+
+        clock.set(first.plus(KeptDirectories.LONGEST).plusSeconds(2));
+        kept.discardOld();
+
+        assertEquals(List.of("db0-4", "db1-4"), deleted);
+    }
+
+    @Test
+    void givenTooLittleRoom_whenTheTableShrinks_thenALargeDirectoryGoesFirstAndCountsUntilItIsDeleted() {
+        keep(kept, "old", 4, 100);
+        clock.advance(Duration.ofMinutes(5));
+        keep(kept, "new", 4, 100);
+        keep(kept, "large", 4, 10_000);
+
+        kept.shrinkTo(5000);
+        kept.shrinkTo(5000);
+
+        assertEquals(List.of("large-4"), deleted);
+        assertEquals(10_200, kept.bytes());
+        deletions.forEach(Runnable::run);
+        assertEquals(200, kept.bytes());
+        kept.shrinkTo(150);
+        assertEquals(List.of("large-4", "old-4"), deleted);
+    }
+
+    @Test
+    void givenTwoNodes_whenOneDiscardsOrStartsADatabase_thenTheOtherDeletesItsDirectory() {
+        ActorTestKit kit = ActorTestKit.create();
+        try {
+            KeptDirectories there = table();
+            KeepingNodes nodes = KeptDirectoryExchange.start(kit::spawn, kept, () -> true);
+            KeptDirectoryExchange.start(kit::spawn, there, () -> true);
+            for (String database : List.of("a", "b")) {
+                Waits.await("the nodes know each other", () -> {
+                    keep(there, database, 4, 100);
+                    return nodes.otherNodeOf(database).isPresent();
+                });
+            }
+            assertTrue(there.has(spec("a", 5)) && there.has(spec("b", 5)));
+
+            Waits.await("the first node knows the second", () -> {
+                nodes.discard("a", 4);
+                return !there.has(spec("a", 5));
+            });
+            kept.onStarting(spec("b", 5));
+
+            Waits.await("the outdated directory is gone", () -> !there.has(spec("b", 5)));
+        } finally {
+            kit.shutdownTestKit();
+        }
+    }
+
+    private void assertRefused(GenerationSpec next, Recovery recovery) {
+        deleted.clear();
+        keep(kept, "a", 4, 100);
+        assertEquals(Optional.empty(), kept.take(next, recovery));
+        assertEquals(List.of("a-4"), deleted);
+        assertFalse(kept.has(next));
+    }
+
+    private KeptDirectories table() {
+        KeptDirectories table = new KeptDirectories(
+                (directory, after) -> {
+                    deleted.add(directory.toString());
+                    deletions.add(after);
+                },
+                clock);
+        table.open(new NoOtherNodes());
+        return table;
+    }
+
+    private static void keep(KeptDirectories table, String database, int generation, long bytes) {
+        table.onStarting(spec(database, generation));
+        table.add(spec(database, generation), files(database, generation, bytes));
+        table.onEnded(spec(database, generation));
+    }
+
+    private static KeptFiles files(String database, int generation, long bytes) {
+        Path directory = Path.of(database + "-" + generation);
+        return new KeptFiles(directory, generation, END, Estate.NONE, Lsn.ZERO, FileTime.fromMillis(0), bytes);
+    }
+
+    private static Recovery recovery(int parent, Lsn end) {
+        return new Recovery(WalHistory.of(parent, new Lsn(0x3000000)), end, List.of());
+    }
+
+    private static GenerationSpec spec(String database, int generation) {
+        return GenerationMessagesTest.spec(database, generation, OptionalInt.empty(), 0);
+    }
+
+    private static GenerationSpec spec(String image, TimelineBase base) {
+        return generationSpec(
+                "a", "app", "tnt_1", image, base, 5, 3, ServerProfile.L1, OptionalInt.empty(), 0, Optional.empty());
+    }
+}

@@ -602,7 +602,6 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     }
 
     private void onSettled() {
-        shutdown.onSettled();
         if (shutdown.isRequested() && maintenance.startAtStop()) {
             setDeadline(INTERRUPT_DEADLINE);
         } else {

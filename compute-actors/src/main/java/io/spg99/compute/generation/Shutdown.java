@@ -87,9 +87,6 @@ final class Shutdown {
     /** Whether a candidate continues where this generation ends. HandOver can precede or follow any cause. */
     private boolean hasSuccessor;
 
-    /** Whether the WAL has the exact values of the sequences. */
-    private boolean settled;
-
     private boolean lacksBuild;
     private boolean endedSent;
 
@@ -151,10 +148,6 @@ final class Shutdown {
             progressReported = context.now();
             context.owner().tell(new GenerationEvent.Busy(spec.generation()));
         }
-    }
-
-    void onSettled() {
-        settled = true;
     }
 
     /** The stop continues after a failure. Sequences then skip some values, as they do after a crash. */
@@ -280,8 +273,7 @@ final class Shutdown {
 
     void remove() {
         cleanup = Cleanup.REMOVING;
-        Saved saved = settled && isRequested() ? Saved.FILES : Saved.SHUTDOWN_STATE;
-        context.steps().start(GenerationStep.REMOVE, removal(hasSuccessor ? Saved.NOTHING : saved));
+        context.steps().start(GenerationStep.REMOVE, removal(!hasSuccessor));
     }
 
     /** @param clean whether the server has shut down cleanly, or has never changed its files */
@@ -304,7 +296,7 @@ final class Shutdown {
         if (cleanup == Cleanup.NOT_BEGUN || cleanup == Cleanup.PENDING) {
             context.steps().interrupt();
             server.process().ifPresent(PostgresProcess::kill);
-            BlockingStep.start(node.blocking(), removal(Saved.NOTHING));
+            BlockingStep.start(node.blocking(), removal(false));
         }
     }
 
@@ -312,17 +304,18 @@ final class Shutdown {
         context.timers().startSingleTimer(Timer.REMOVE, REMOVE_DELAY);
     }
 
-    private Callable<GenerationStepResult> removal(Saved saved) {
+    private Callable<GenerationStepResult> removal(boolean saveShutdownState) {
         Optional<FinalCommit> connection = finalCommit;
         Optional<WalProvider.Following> stream = standby.stream();
         boolean mayHaveProcesses = server.mayHaveLeftProcesses();
         Supplier<Changes.Outcome> conclusion =
-                saved != Saved.NOTHING && isRequested() ? changes.conclusion() : () -> Changes.Outcome.UNKNOWN;
+                saveShutdownState && isRequested() ? changes.conclusion() : () -> Changes.Outcome.UNKNOWN;
         return () -> {
             Changes.Outcome outcome = conclusion.get();
             connection.ifPresent(FinalCommit::close);
             stream.ifPresent(WalProvider.Following::stop);
-            boolean clean = node.cleanup().remove(spec, saved, mayHaveProcesses);
+            Saved saved = outcome.filesEqualWal() ? Saved.FILES : Saved.SHUTDOWN_STATE;
+            boolean clean = node.cleanup().remove(spec, saveShutdownState ? saved : Saved.NOTHING, mayHaveProcesses);
             standby.releaseHold();
             return new GenerationStepResult.Removed(clean, outcome.changed());
         };

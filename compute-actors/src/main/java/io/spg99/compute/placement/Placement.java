@@ -326,9 +326,11 @@ public final class Placement
     /** A start that has failed there has used the directory up. */
     private Optional<Place> withDirectory(GenerationSpec spec, List<Place> usable) {
         Optional<Address> node = keeping.otherNodeOf(spec.databaseId()).filter(any -> spec.failures() == 0);
+        long bytes = hints.atStart(spec.profile());
         return usable.stream()
-                .filter(place -> node.isPresent() && place.elsewhere().equals(node))
-                .filter(place -> hasFreeMemory(hints.fit(node, hints.atStart(spec.profile()), spec.urgency())))
+                .filter(place -> node.isPresent()
+                        && node.equals(place.host().map(host -> host.path().address())))
+                .filter(place -> hasFreeMemory(hints.fit(node, bytes, spec.urgency())))
                 .findFirst();
     }
 

@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -145,10 +146,14 @@ class DiskSharesTest {
     void givenAStatementThatLacksRoom_thenItsServerIsHeldBack() throws IOException {
         add("large", "loud", 8 * GIB);
         add("ledger", "quiet", 0);
+        AtomicInteger requestsForRoom = new AtomicInteger();
+        shares.whenShort(requestsForRoom::incrementAndGet);
+        divide(GIB);
         report("large", 7, System.nanoTime());
 
         divide(GIB);
 
+        assertEquals(1, requestsForRoom.get());
         assertTrue(share("large").isHeldBack());
         assertFalse(share("ledger").isHeldBack());
         assertTrue(shares.largest().orElseThrow().holdsBack());

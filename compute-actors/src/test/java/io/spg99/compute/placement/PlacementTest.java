@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.spg99.compute.capacity.Room;
 import io.spg99.compute.generation.GenerationCommand;
 import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.compute.generation.GenerationMessagesTest;
@@ -39,12 +40,18 @@ class PlacementTest {
     private final TestProbe<GenerationSpec> here = kit.createTestProbe();
     private final List<TestProbe<GenerationHost.Begin>> others = new ArrayList<>();
     private final AtomicBoolean openHere = new AtomicBoolean(true);
+    private final AtomicBoolean othersAreFull = new AtomicBoolean();
     private final Placement placement = new Placement(
             this::beginHere,
             new PeerNodes() {
                 @Override
                 public boolean takesGenerationsHere() {
                     return openHere.get();
+                }
+
+                @Override
+                public Optional<Room> room(Address node) {
+                    return Optional.of(new Room(1L << 30, 1L << 30, 0, 0)).filter(any -> othersAreFull.get());
                 }
 
                 @Override
@@ -60,7 +67,9 @@ class PlacementTest {
             new KeepingNodes() {
                 @Override
                 public Optional<Address> otherNodeOf(String databaseId) {
-                    return Optional.empty();
+                    return Optional.of(others)
+                            .filter(any -> databaseId.equals("kept"))
+                            .map(hosts -> hosts.getFirst().getRef().path().address());
                 }
 
                 @Override
@@ -115,6 +124,18 @@ class PlacementTest {
 
     private static void expectAt(TestProbe<GenerationHost.Begin> other, int generation) {
         assertEquals(generation, other.receiveMessage().spec().generation());
+    }
+
+    @Test
+    void givenANodeThatKeepsTheDirectory_whenTheDatabaseWakes_thenItGoesThereUnlessThatIsFullOrAStartHasFailed() {
+        nodes(1);
+        start("kept", 2);
+        expectAt(others.getFirst(), 2);
+        begin("kept", 3, OptionalInt.empty(), 1);
+        expectHere(3);
+        othersAreFull.set(true);
+        start("kept", 4);
+        expectHere(4);
     }
 
     @Test

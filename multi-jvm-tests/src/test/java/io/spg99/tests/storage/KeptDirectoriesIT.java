@@ -129,11 +129,12 @@ class KeptDirectoriesIT {
     void givenKeptFiles_whenAnotherProgramFillsTheDisk_thenTheyGoWhileThereIsStillRoom() throws Exception {
         SmallDisk.assumePossible();
         Path place = DevProcess.temporaryDirectory();
-        Path data = Files.createDirectory(place.resolve("data"));
+        Path data = place.resolve("data");
+        Path mounted = FileTree.makeOpen(data.resolve("postgres"));
         Path logs = Files.createDirectory(place.resolve("logs"));
-        Process process = DevProcess.launch(SmallDisk.wrapper(data, logs, 2048), data);
+        Process process = DevProcess.launch(SmallDisk.wrapper(mounted, logs, 2048), data);
         try (DevProcess small = DevProcess.ready(process, data)) {
-            Path disk = SmallDisk.seenBy(process.pid(), data);
+            Path disk = SmallDisk.seenBy(process.pid(), mounted);
             String id = fill(small, "large");
             sleep(small, "large");
             assertTrue(isKept(disk, id));
@@ -183,11 +184,11 @@ class KeptDirectoriesIT {
     }
 
     private static boolean isKept(String id) throws IOException {
-        return isKept(dev.data(), id);
+        return isKept(dev.data().resolve("postgres"), id);
     }
 
-    private static boolean isKept(Path data, String id) throws IOException {
-        Path kept = data.resolve("postgres/run/.kept");
+    private static boolean isKept(Path postgres, String id) throws IOException {
+        Path kept = postgres.resolve("run/.kept");
         return Files.isDirectory(kept)
                 && FileTree.children(kept).stream()
                         .anyMatch(

@@ -14,6 +14,7 @@ import io.spg99.testrules.LongRunning;
 import io.spg99.testrules.Rounds;
 import io.spg99.testrules.Slow;
 import io.spg99.testrules.WaitLimits;
+import io.spg99.testrules.Waits;
 import io.spg99.tests.faults.support.FaultDatabase;
 import io.spg99.tests.faults.support.FaultPlatform;
 import io.spg99.tests.faults.support.SharedPlatform;
@@ -164,6 +165,35 @@ class OtherNodeIT {
             assertEquals(1000, database.number("SELECT count(*) FROM counted"));
             assertTrue(database.generation() > generation);
         }
+    }
+
+    @Test
+    void givenADatabaseThatSleptOnTheOtherNode_whenItWakesOrIsDeleted_thenItRunsThereOrItsFilesGo() throws Exception {
+        FaultDatabase database = platform.createDatabase();
+        database.execute("CREATE TABLE counted AS SELECT generate_series(1, 1000) AS n");
+        try (GenerationNodeProcess _ = platform.startGenerationNode(other, List.of())) {
+            move(database, "L2");
+            sleep(database);
+            assertEquals(1, keptThere());
+
+            assertEquals(1000, database.number("SELECT count(*) FROM counted"));
+
+            assertTrue(runsThere(database));
+            sleep(database);
+            Waits.await("only the new files are kept", () -> keptThere() == 1);
+            platform.dev().api().delete(database.path());
+            Waits.await("the files are gone", () -> keptThere() == 0);
+        }
+    }
+
+    private void sleep(FaultDatabase database) {
+        platform.dev().api().call("PATCH", database.path(), "{\"idle_timeout\": \"1s\"}");
+        database.await(json -> json.path("state").asText().equals("stopped"));
+        platform.dev().api().call("PATCH", database.path(), "{\"idle_timeout\": \"never\"}");
+    }
+
+    private int keptThere() throws IOException {
+        return FileTree.children(other.resolve("postgres/run/.kept")).size();
     }
 
     /** Only the node sees its directory, its Unix sockets included: clients and Safekeepers come by TCP. */

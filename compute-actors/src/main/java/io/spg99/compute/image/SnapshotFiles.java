@@ -254,7 +254,7 @@ public final class SnapshotFiles implements StartFiles {
     }
 
     @Override
-    public Optional<KeptFiles> keep(TimelineBase base, Path pgdata, Path directory) throws IOException {
+    public Optional<WarmFiles> keep(TimelineBase base, Path pgdata, Path directory) throws IOException {
         PgControl control = PgControl.read(pgdata);
         if (!control.isShutDown() || control.systemIdentifier() != base.systemIdentifier()) {
             return Optional.empty();
@@ -267,8 +267,8 @@ public final class SnapshotFiles implements StartFiles {
         Lsn end = control.shutdownEnd();
         byte[] wal = PgWalDirectory.shutdownCheckpoint(pgdata, control);
         ShutdownStateStore.setRelationCacheAside(pgdata);
-        KeptFiles.moveOut(pgdata, directory);
-        return Optional.of(new KeptFiles(
+        WarmFiles.moveOut(pgdata, directory);
+        return Optional.of(new WarmFiles(
                 directory,
                 control.timeline(),
                 end,
@@ -279,7 +279,7 @@ public final class SnapshotFiles implements StartFiles {
     }
 
     @Override
-    public Chosen resume(KeptFiles kept, String image, TimelineBase base, int generation, long cacheLimit) {
+    public Chosen resume(WarmFiles kept, String image, TimelineBase base, int generation, long cacheLimit) {
         return new Chosen() {
             private volatile Lsn source = kept.source();
 

@@ -147,7 +147,7 @@ public interface StartFiles {
      *
      * @return empty if the files cannot be used again
      */
-    default Optional<KeptFiles> keep(TimelineBase base, Path pgdata, Path directory) throws IOException {
+    default Optional<WarmFiles> keep(TimelineBase base, Path pgdata, Path directory) throws IOException {
         return Optional.empty();
     }
 
@@ -156,7 +156,7 @@ public interface StartFiles {
      * recover after {@link Chosen#begin}, but must get no client or Safekeeper unless {@link Chosen#lay} succeeds. Only
      * then is {@link Chosen#end} that of the newest snapshot.
      */
-    default Chosen resume(KeptFiles kept, String image, TimelineBase base, int generation, long cacheLimit) {
+    default Chosen resume(WarmFiles kept, String image, TimelineBase base, int generation, long cacheLimit) {
         throw new IllegalStateException("these files are never kept: directory=" + kept.directory());
     }
 

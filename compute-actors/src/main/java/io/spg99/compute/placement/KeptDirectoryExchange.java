@@ -2,7 +2,7 @@ package io.spg99.compute.placement;
 
 import io.spg99.base.actor.WireNames;
 import io.spg99.compute.ComputeMessage;
-import io.spg99.compute.server.KeptDirectories;
+import io.spg99.compute.server.WarmDirectories;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -85,7 +85,7 @@ public final class KeptDirectoryExchange {
         }
     }
 
-    private record Handle(KeptDirectories here, Known known, ActorRef<Message> actor) implements KeepingNodes {
+    private record Handle(WarmDirectories here, Known known, ActorRef<Message> actor) implements KeepingNodes {
 
         @Override
         public Optional<Address> otherNodeOf(String databaseId) {
@@ -100,7 +100,7 @@ public final class KeptDirectoryExchange {
         }
     }
 
-    private record Announcer(ActorRef<Message> actor) implements KeptDirectories.Listener {
+    private record Announcer(ActorRef<Message> actor) implements WarmDirectories.Listener {
 
         @Override
         public void onKept(String databaseId, int generation) {
@@ -114,7 +114,7 @@ public final class KeptDirectoryExchange {
     }
 
     private final ActorRef<Message> self;
-    private final KeptDirectories here;
+    private final WarmDirectories here;
     private final Known known;
     private final BooleanSupplier takesDatabases;
 
@@ -130,7 +130,7 @@ public final class KeptDirectoryExchange {
     private boolean sawOldNode;
 
     private KeptDirectoryExchange(
-            ActorRef<Message> self, KeptDirectories here, Known known, BooleanSupplier takesDatabases) {
+            ActorRef<Message> self, WarmDirectories here, Known known, BooleanSupplier takesDatabases) {
         this.self = self;
         this.here = here;
         this.known = known;
@@ -144,7 +144,7 @@ public final class KeptDirectoryExchange {
      */
     public static KeepingNodes start(
             Function<Behavior<Message>, ActorRef<Message>> spawn,
-            KeptDirectories here,
+            WarmDirectories here,
             BooleanSupplier takesDatabases) {
         Known known = new Known();
         Behavior<Message> behavior = Behaviors.setup(context -> Behaviors.withTimers(timers -> {

@@ -323,7 +323,7 @@ public class ComputeNode implements AutoCloseable {
     }
 
     /** Keeps nothing until it is opened. */
-    public KeptDirectories kept() {
+    public WarmDirectories kept() {
         return cleanup.kept();
     }
 

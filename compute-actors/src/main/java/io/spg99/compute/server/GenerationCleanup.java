@@ -44,7 +44,7 @@ public final class GenerationCleanup {
     private final ServerLogs logs;
     private final DiskShares disk;
     private final Trash trash;
-    private final KeptDirectories kept;
+    private final WarmDirectories kept;
 
     /** Kept directories have a thread of their own, so that they make room at once and their table never blocks. */
     private final ExecutorService keptDeleter = Executors.newSingleThreadExecutor(
@@ -67,12 +67,12 @@ public final class GenerationCleanup {
         this.logs = logs;
         this.disk = disk;
         this.trash = new Trash(run.trash());
-        this.kept = new KeptDirectories(this::deleteKept, clock);
+        this.kept = new WarmDirectories(this::deleteKept, clock);
         images.limit(kept);
         disk.whenShort(() -> kept.shrinkTo(0));
     }
 
-    KeptDirectories kept() {
+    WarmDirectories kept() {
         return kept;
     }
 

@@ -23,7 +23,7 @@ import java.util.stream.Stream;
  * &lt;run&gt;/&lt;databaseId&gt;/&lt;generation&gt;   PGDATA
  * &lt;run&gt;/.tls                        the node's identity, for PostgreSQL to read
  * &lt;run&gt;/.spare                      data directories of spare servers
- * &lt;run&gt;/.kept                       data files of sleeping databases, see {@link KeptDirectories}
+ * &lt;run&gt;/.kept                       data files of sleeping databases, see {@link WarmDirectories}
  * &lt;run&gt;/.trash                      data directories that are being deleted
  * &lt;run&gt;/.commit-latency             see {@link CommitLatency}; servers find it relative to their data directory
  * &lt;run&gt;/.limit-counters             see {@code LimitCounters}; servers find it in the same way

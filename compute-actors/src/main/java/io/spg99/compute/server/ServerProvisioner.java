@@ -3,8 +3,8 @@ package io.spg99.compute.server;
 import io.spg99.base.file.FileTree;
 import io.spg99.base.thread.IoSupplier;
 import io.spg99.compute.image.Estate;
-import io.spg99.compute.image.KeptFiles;
 import io.spg99.compute.image.StartFiles;
+import io.spg99.compute.image.WarmFiles;
 import io.spg99.compute.spec.GenerationSpec;
 import io.spg99.compute.spec.Recovery;
 import io.spg99.compute.spec.ServerProfile;
@@ -82,7 +82,7 @@ public final class ServerProvisioner implements AutoCloseable {
     public Directory provision(
             GenerationSpec spec, IoSupplier<Integer> freePort, boolean mayTakeSpare, Recovery recovery)
             throws IOException {
-        Optional<KeptFiles> kept = cleanup.kept().take(spec, recovery);
+        Optional<WarmFiles> kept = cleanup.kept().take(spec, recovery);
         if (kept.isEmpty()) {
             return provision(spec, freePort, mayTakeSpare);
         }
@@ -93,7 +93,7 @@ public final class ServerProvisioner implements AutoCloseable {
                     spec.base(),
                     spec.generation(),
                     spec.profile().cacheLimitBytes());
-            return provision(spec, freePort, mayTakeSpare, Prefetch.of(files), kept.map(KeptFiles::checkpoint));
+            return provision(spec, freePort, mayTakeSpare, Prefetch.of(files), kept.map(WarmFiles::checkpoint));
         } finally {
             cleanup.kept().delete(kept.get().directory());
         }

@@ -95,7 +95,7 @@ final class UnlimitedWaits {
             GatewayTunnel:Socket.<init>
 
             The owner's deadline interrupts this step.
-            GenerationFiles:Blocking.await Prefetch:Blocking.await ReplicaServer:Blocking.await
+            GenerationFiles:Blocking.await Prefetch:Blocking.await ReplicaServer:Blocking.await Startup:Blocking.await
 
             A tenant's job may run as long as a client's statement. A cancellation or the server's end interrupts it.
             JobRun:QuietSession.runUntilInterrupted

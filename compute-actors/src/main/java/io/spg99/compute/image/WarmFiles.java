@@ -17,7 +17,7 @@ import java.util.List;
  * @param laidAt     when the files were first written; see {@link ShutdownStateStore#laidAt}
  * @param bytes      about how much of the disk they take
  */
-public record KeptFiles(
+public record WarmFiles(
         Path directory, int generation, Lsn end, Estate checkpoint, Lsn source, FileTime laidAt, long bytes) {
 
     /** Configuration, WAL, slots and the agent's own files belong to one generation, so each start makes new ones. */

@@ -28,12 +28,14 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 /** What a node keeps of sleeping databases. The tests read the node's counters, so they run one after the other. */
 @Slow.Storage
 @Execution(ExecutionMode.SAME_THREAD)
-class KeptDirectoriesIT {
+class WarmWakeIT {
 
     private static final String DATABASES = "/v2/tenants/demo/dbs";
     private static final String SUM = "SELECT sum(id) FROM item";
     private static final String ALL_ROWS = "200010000";
     private static final int MIB = 1 << 20;
+
+    private static final String MOUNT = "mount -t tmpfs -o size=1g,mode=711 tmpfs \"$1\" && shift && exec \"$@\"";
 
     private static Path home;
     private static DevProcess dev;
@@ -131,8 +133,8 @@ class KeptDirectoriesIT {
         Path place = DevProcess.temporaryDirectory();
         Path data = place.resolve("data");
         Path mounted = FileTree.makeOpen(data.resolve("postgres"));
-        Path logs = Files.createDirectory(place.resolve("logs"));
-        Process process = DevProcess.launch(SmallDisk.wrapper(mounted, logs, 2048), data);
+        Process process =
+                DevProcess.launch(List.of("unshare", "--mount", "sh", "-c", MOUNT, "sh", mounted.toString()), data);
         try (DevProcess small = DevProcess.ready(process, data)) {
             Path disk = SmallDisk.seenBy(process.pid(), mounted);
             String id = fill(small, "large");

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.spg99.compute.server.KeptDirectories;
+import io.spg99.compute.server.WarmDirectories;
 import io.spg99.snapshot.SnapshotStore;
 import io.spg99.snapshot.retention.SnapshotRetention;
 import io.spg99.storage.quorum.QuorumReply;
@@ -23,11 +23,11 @@ import org.junit.jupiter.api.Test;
 
 /** Real servers that start on the files which the previous generation has left on their node. */
 @Slow.Storage
-class KeptFilesTest {
+class WarmStartTest {
 
     private static TestTimelines timelines;
 
-    private static final class NoOtherNodes implements KeptDirectories.Listener {
+    private static final class NoOtherNodes implements WarmDirectories.Listener {
         @Override
         public void onKept(String databaseId, int generation) {}
 

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.compute.generation.GenerationMessagesTest;
 import io.spg99.compute.image.Estate;
-import io.spg99.compute.image.KeptFiles;
+import io.spg99.compute.image.WarmFiles;
 import io.spg99.compute.placement.KeepingNodes;
 import io.spg99.compute.placement.KeptDirectoryExchange;
 import io.spg99.compute.spec.GenerationSpec;
@@ -30,16 +30,16 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.Test;
 
-class KeptDirectoriesTest {
+class WarmDirectoriesTest {
 
     private static final Lsn END = new Lsn(0x4000078);
 
     private final MutableClock clock = new MutableClock();
     private final List<String> deleted = new CopyOnWriteArrayList<>();
     private final List<Runnable> deletions = new CopyOnWriteArrayList<>();
-    private final KeptDirectories kept = table();
+    private final WarmDirectories kept = table();
 
-    private static final class NoOtherNodes implements KeptDirectories.Listener {
+    private static final class NoOtherNodes implements WarmDirectories.Listener {
         @Override
         public void onKept(String databaseId, int generation) {}
 
@@ -105,13 +105,13 @@ class KeptDirectoriesTest {
     @Test
     void givenTooManyOrTooOldDirectories_thenTheOldestGo() {
         Instant first = clock.instant();
-        for (int i = 0; i <= KeptDirectories.MOST; i++) {
+        for (int i = 0; i <= WarmDirectories.MOST; i++) {
             keep(kept, "db" + i, 4, 100);
             clock.advance(Duration.ofSeconds(1));
         }
         assertEquals(List.of("db0-4"), deleted);
 
-        clock.set(first.plus(KeptDirectories.LONGEST).plusSeconds(2));
+        clock.set(first.plus(WarmDirectories.LONGEST).plusSeconds(2));
         kept.discardOld();
 
         assertEquals(List.of("db0-4", "db1-4"), deleted);
@@ -139,7 +139,7 @@ class KeptDirectoriesTest {
     void givenTwoNodes_whenOneDiscardsOrStartsADatabase_thenTheOtherDeletesItsDirectory() {
         ActorTestKit kit = ActorTestKit.create();
         try {
-            KeptDirectories there = table();
+            WarmDirectories there = table();
             KeepingNodes nodes = KeptDirectoryExchange.start(kit::spawn, kept, () -> true);
             KeptDirectoryExchange.start(kit::spawn, there, () -> true);
             for (String database : List.of("a", "b")) {
@@ -170,8 +170,8 @@ class KeptDirectoriesTest {
         assertFalse(kept.has(next));
     }
 
-    private KeptDirectories table() {
-        KeptDirectories table = new KeptDirectories(
+    private WarmDirectories table() {
+        WarmDirectories table = new WarmDirectories(
                 (directory, after) -> {
                     deleted.add(directory.toString());
                     deletions.add(after);
@@ -181,15 +181,15 @@ class KeptDirectoriesTest {
         return table;
     }
 
-    private static void keep(KeptDirectories table, String database, int generation, long bytes) {
+    private static void keep(WarmDirectories table, String database, int generation, long bytes) {
         table.onStarting(spec(database, generation));
         table.add(spec(database, generation), files(database, generation, bytes));
         table.onEnded(spec(database, generation));
     }
 
-    private static KeptFiles files(String database, int generation, long bytes) {
+    private static WarmFiles files(String database, int generation, long bytes) {
         Path directory = Path.of(database + "-" + generation);
-        return new KeptFiles(directory, generation, END, Estate.NONE, Lsn.ZERO, FileTime.fromMillis(0), bytes);
+        return new WarmFiles(directory, generation, END, Estate.NONE, Lsn.ZERO, FileTime.fromMillis(0), bytes);
     }
 
     private static Recovery recovery(int parent, Lsn end) {

@@ -3,7 +3,7 @@ package io.spg99.compute.server;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.spg99.compute.image.KeptFiles;
+import io.spg99.compute.image.WarmFiles;
 import io.spg99.compute.spec.GenerationSpec;
 import io.spg99.compute.spec.Recovery;
 import io.spg99.postgres.wal.TimelineId;
@@ -30,9 +30,9 @@ import org.slf4j.LoggerFactory;
  * The table of the data directories that a node keeps for the next wakes of sleeping databases. It is only in memory,
  * because the files were never synced. Any thread may call it, and no method blocks.
  */
-public final class KeptDirectories implements SharedDisk.IdleFiles {
+public final class WarmDirectories implements SharedDisk.IdleFiles {
 
-    private static final Logger LOG = LoggerFactory.getLogger(KeptDirectories.class);
+    private static final Logger LOG = LoggerFactory.getLogger(WarmDirectories.class);
 
     /** An entry takes up to 16 kB of the heap. */
     static final int MOST = 2000;
@@ -56,7 +56,7 @@ public final class KeptDirectories implements SharedDisk.IdleFiles {
     }
 
     private record Entry(
-            String databaseId, TimelineId timeline, long systemIdentifier, String image, KeptFiles files, Instant at) {
+            String databaseId, TimelineId timeline, long systemIdentifier, String image, WarmFiles files, Instant at) {
 
         boolean isBeginningOf(GenerationSpec spec, Recovery recovery) {
             return timeline.equals(spec.base().timeline())
@@ -84,7 +84,7 @@ public final class KeptDirectories implements SharedDisk.IdleFiles {
     /** Empty while the node keeps nothing. */
     private Optional<Listener> listener = Optional.empty();
 
-    KeptDirectories(Deleter deleter, InstantSource clock) {
+    WarmDirectories(Deleter deleter, InstantSource clock) {
         this.deleter = deleter;
         this.clock = clock;
     }
@@ -95,7 +95,7 @@ public final class KeptDirectories implements SharedDisk.IdleFiles {
                         .description("starts of tenants' writers on this node, by whether their files were kept")
                         .tag("cache", cache)
                         .register(meters));
-        Gauge.builder("spg99.kept.directories.bytes", this, KeptDirectories::bytes)
+        Gauge.builder("spg99.kept.directories.bytes", this, WarmDirectories::bytes)
                 .description("bytes that the node keeps for the next wakes of sleeping databases")
                 .register(meters);
     }
@@ -127,7 +127,7 @@ public final class KeptDirectories implements SharedDisk.IdleFiles {
      * Removes a database's entry, so that no files that a server has touched are ever listed. Returns the files if they are
      * exactly where the generation begins. The caller must then {@link #delete} their directory.
      */
-    synchronized Optional<KeptFiles> take(GenerationSpec spec, Recovery recovery) {
+    synchronized Optional<WarmFiles> take(GenerationSpec spec, Recovery recovery) {
         Entry entry = has(spec) ? entries.remove(spec.databaseId()) : null;
         if (entry == null) {
             return Optional.empty();
@@ -164,7 +164,7 @@ public final class KeptDirectories implements SharedDisk.IdleFiles {
     }
 
     /** Lists the files of a generation, unless they were to be discarded while they were being moved. */
-    synchronized void add(GenerationSpec spec, KeptFiles files) {
+    synchronized void add(GenerationSpec spec, WarmFiles files) {
         Entry entry = new Entry(
                 spec.databaseId(),
                 spec.base().timeline(),

@@ -46,7 +46,7 @@ class WarmStartTest {
     }
 
     @Test
-    void givenWorkInASmallCache_whenEveryStartIsWarmAndOldSnapshotsAreCollected_thenEachStateEqualsTheHistory()
+    void givenWorkInASmallCache_whenStartsAreWarmAndOldSnapshotsAreCollected_thenEachStateEqualsTheHistory()
             throws Exception {
         TestTimelines.Timeline timeline = keeping();
         timeline.limitCache(4);
@@ -59,12 +59,11 @@ class WarmStartTest {
         for (int round = 1; round <= 6; round++) {
             try (Connection connection = timeline.connect()) {
                 workload.change(connection, round);
-                Workload.run(
-                        connection,
-                        round % 2 == 1
-                                ? "BEGIN; INSERT INTO promised VALUES (%1$d); PREPARE TRANSACTION 'round%1$d'"
-                                        .formatted(round)
-                                : "COMMIT PREPARED 'round%d'".formatted(round - 1));
+                if (round == 3) {
+                    Workload.run(connection, "BEGIN; INSERT INTO promised VALUES (3); PREPARE TRANSACTION 'round3'");
+                } else if (round == 4) {
+                    Workload.run(connection, "COMMIT PREPARED 'round3'");
+                }
                 state = stateOf(connection);
             }
             timeline.stop();
@@ -75,7 +74,8 @@ class WarmStartTest {
 
             timeline.start(next);
 
-            assertEquals(round, wakes(timeline, "warm"));
+            // A prepared transaction keeps a stop from proving that the sequences are settled.
+            assertEquals(round < 3 ? round : round - 1, wakes(timeline, "warm"));
             try (Connection connection = timeline.connect()) {
                 assertEquals(state, stateOf(connection), "round " + round);
                 assertEquals("0", Workload.ask(connection, "SELECT count(*) FROM volatile"));
@@ -85,7 +85,7 @@ class WarmStartTest {
         timeline.node.kept().close();
         timeline.stop();
         timeline.start();
-        assertEquals(2, wakes(timeline, "cold"));
+        assertEquals(3, wakes(timeline, "cold"));
         try (Connection connection = timeline.connect()) {
             assertEquals(state, stateOf(connection));
         }

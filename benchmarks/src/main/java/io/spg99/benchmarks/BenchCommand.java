@@ -29,6 +29,7 @@ import io.spg99.benchmarks.sql.WritesBench;
 import io.spg99.benchmarks.wake.AgeBench;
 import io.spg99.benchmarks.wake.BigBench;
 import io.spg99.benchmarks.wake.ColdStartBench;
+import io.spg99.benchmarks.wake.CycleBench;
 import io.spg99.benchmarks.wake.IdleBench;
 import io.spg99.benchmarks.wake.JobsBench;
 import io.spg99.benchmarks.wake.LargeBench;
@@ -58,6 +59,7 @@ import picocli.CommandLine.Spec;
             CommitBench.class,
             ConsoleBench.class,
             CrashBench.class,
+            CycleBench.class,
             EachBench.class,
             FailoverBench.class,
             IdleBench.class,

@@ -38,7 +38,7 @@ final class SummaryBench extends Benchmark {
             names = "--rows",
             split = ",",
             paramLabel = "ROW",
-            description = "What to measure: wake, woken, tpcb, writes, branch, crash, failover (default: all)."
+            description = "What to measure: wake, woken, cycle, tpcb, writes, branch, crash, failover (default: all)."
                     + " The last needs root.")
     private Set<SummaryRow> rows = EnumSet.allOf(SummaryRow.class);
 
@@ -74,17 +74,19 @@ final class SummaryBench extends Benchmark {
         StringBuilder table = new StringBuilder("\n| measurement | SPG99 | stock PostgreSQL |\n|---|---|---|\n");
         List<String> failed = new ArrayList<>();
         for (SummaryRow row : EnumSet.copyOf(rows)) {
-            String cells;
             try {
-                cells = row.cells(outputOf(row.command(trial)));
+                String output = outputOf(row.command(trial));
+                for (String kind : row.kinds()) {
+                    table.append("| %s | %s |\n".formatted(row.label.formatted(kind), row.cells(output, kind)));
+                }
             } catch (IOException | IllegalStateException e) {
                 failed.add(row.name().toLowerCase(Locale.ROOT));
                 String cause = String.valueOf(e.getMessage());
                 System.err.println("# " + cause);
-                cells = "**not measured:** "
+                String cells = "**not measured:** "
                         + cause.lines().findFirst().orElse("").replace("|", "\\|") + " |";
+                table.append("| %s | %s |\n".formatted(row.label.formatted(String.join(" or ", row.kinds())), cells));
             }
-            table.append("| %s | %s |\n".formatted(row.label, cells));
         }
         System.out.print(table);
         if (!failed.isEmpty()) {

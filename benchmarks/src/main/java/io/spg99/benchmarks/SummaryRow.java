@@ -1,9 +1,11 @@
 package io.spg99.benchmarks;
 
 import io.spg99.benchmarks.measure.Measurements;
+import io.spg99.harness.client.WakeKind;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The rows of {@link SummaryBench}: the arguments of a benchmark, and the figures that are read from its output. The
@@ -12,17 +14,23 @@ import java.util.stream.Collectors;
 @SuppressWarnings("ImmutableEnumChecker") // The checker does not know that records and List.of are immutable.
 enum SummaryRow {
     WAKE(
-            "connect to a sleeping database, until its first row",
-            "cold-start --sizes 10 --rounds 15 --warm-up 30",
-            "cold-start --sizes 1 --rounds 1 --warm-up 0 --pause 0",
-            new Figure("spg99, stopped database, \\d+ MB +#", "%,.0f ms"),
+            "connect to a sleeping database, until its first row: a %s wake",
+            "cold-start --warm --sizes 10 --rounds 15 --warm-up 20",
+            "cold-start --warm --sizes 1 --rounds 1 --warm-up 0 --pause 0",
+            new Figure("spg99, %s wake, \\d+ MB +#", "%,.0f ms"),
             new Figure("PostgreSQL, local directory +#", "%,.0f ms to start it and query it")),
     WOKEN(
-            "random reads of 1 GB in the first ten seconds after a wake",
+            "random reads of 1 GB in the first ten seconds after a %s wake",
             "big --rows woken --size 1GB --half-compressible --seconds 10 --rounds 3",
             "big --rows woken --size 1MB --half-compressible --seconds 0 --clients 1 --no-wait",
-            new Figure("select-only after a wake .* SPG99 +#", "%,.0f tps"),
-            new Figure("select-only after a wake +stock +#", "%,.0f tps with a warm cache")),
+            new Figure("select-only after a %s wake .* SPG99 +#", "%,.0f tps"),
+            new Figure("select-only after a %s wake +stock +#", "%,.0f tps with a warm cache")),
+    CYCLE(
+            "CPU time of a wake, a write and a sleep, with the snapshots",
+            "cycle --data empty --rows connection --statements write --rounds 33",
+            "cycle --data empty --rows connection --statements write --rounds 1 --databases 1 --warm-up 0",
+            new Figure("empty, connection, write +\\d+ +#", "%,.0f ms"),
+            new Figure("empty, connection, write +\\d+ +\\S+ +#", "%,.0f ms for a start, a write and a stop")),
     TPCB(
             "pgbench TPC-B, 16 clients, over TLS",
             "commit --clients 16 --rounds 3 --seconds 4 --warm-up 25",
@@ -58,12 +66,12 @@ enum SummaryRow {
             new Figure("its power fails +#", "%,.0f ms"),
             new Figure("stock, by hand +#", "%,.0f ms to promote a standby, without detecting the loss"));
 
-    /** @param line matches the beginning of lines; {@code #} stands for the figure */
+    /** @param line matches the beginning of lines; {@code #} stands for the figure, and {@code %s} for a kind of wake */
     private record Figure(String line, String format) {
 
         /** A benchmark that prints a line for each round gives their median. */
-        String in(String output) {
-            List<Double> values = Pattern.compile("(?m)^" + line.replace("#", "(\\d+(?:\\.\\d+)?)"))
+        String in(String output, String kind) {
+            List<Double> values = Pattern.compile("(?m)^" + line.formatted(kind).replace("#", "(-?\\d+(?:\\.\\d+)?)"))
                     .matcher(output)
                     .results()
                     .map(found -> Double.valueOf(found.group(1)))
@@ -95,9 +103,16 @@ enum SummaryRow {
         return List.of(("bench " + (trial ? trialArguments : arguments)).split(" ", -1));
     }
 
+    /** Returns the kinds of wake that each get a line of the table, or one empty word. */
+    List<String> kinds() {
+        return label.contains("%s")
+                ? Stream.of(WakeKind.values()).map(WakeKind::toString).toList()
+                : List.of("");
+    }
+
     /** Returns the cells of SPG99 and of stock. */
-    String cells(String output) {
-        return ours.in(output) + " | "
-                + baselines.stream().map(figure -> figure.in(output)).collect(Collectors.joining("; "));
+    String cells(String output, String kind) {
+        return ours.in(output, kind) + " | "
+                + baselines.stream().map(figure -> figure.in(output, kind)).collect(Collectors.joining("; "));
     }
 }

@@ -7,6 +7,7 @@ import io.spg99.benchmarks.measure.Measurements;
 import io.spg99.benchmarks.measure.PeakMemory;
 import io.spg99.benchmarks.workload.DatabaseFleet;
 import io.spg99.harness.DevProcess;
+import io.spg99.harness.client.WakeKind;
 import io.spg99.harness.process.Program;
 import io.spg99.storage.agent.AgentStatements;
 import java.io.IOException;
@@ -47,6 +48,9 @@ public final class EachBench extends Benchmark {
     @Option(names = "--pause", description = "Milliseconds before each of its wakes (default: ${DEFAULT-VALUE}).")
     private int pauseMillis = 2000;
 
+    @Option(names = "--warm", description = "Let the databases find their kept directories.")
+    private boolean warm;
+
     @Override
     public void checkOptions() {
         refuseIf(databases < 1 || parallel < 1 || wakes < 1, "--databases, --parallel and --wakes must be at least 1");
@@ -56,7 +60,7 @@ public final class EachBench extends Benchmark {
     public void measure(Path directory) throws Exception {
         Path psql = Program.find("psql").orElseThrow(() -> new IOException("the migration needs psql"));
         try (DevProcess dev = DevProcess.start(directory.resolve("dev"))) {
-            DatabaseFleet fleet = DatabaseFleet.make(dev, databases + 1);
+            DatabaseFleet fleet = DatabaseFleet.make(dev, databases + 1).waking(warm ? WakeKind.WARM : WakeKind.COLD);
             // Each one sleeps before the next wakes, because hundreds of servers would overload a small machine.
             CommonSteps.forEach(fleet.members(), AT_ONCE, member -> {
                 CommonSteps.executeAndClose(fleet.connect(member), DatabaseFleet.TABLE);

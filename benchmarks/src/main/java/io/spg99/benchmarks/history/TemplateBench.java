@@ -11,7 +11,6 @@ import io.spg99.harness.DevProcess;
 import io.spg99.harness.LocalPostgres;
 import java.nio.file.Path;
 import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
@@ -45,7 +44,7 @@ public final class TemplateBench extends Benchmark {
             description = "Copies on the platform before the first round (default: ${DEFAULT-VALUE}).")
     private int warmUp = 3;
 
-    private interface Login {
+    public interface Login {
         Connection to(String database) throws SQLException;
     }
 
@@ -76,11 +75,7 @@ public final class TemplateBench extends Benchmark {
         try (LocalPostgres local = LocalPostgres.create(directory.resolve("stock"));
                 DevProcess dev = DevProcess.start(directory.resolve("data"))) {
             local.start();
-            Server stock = new Server(
-                    "stock",
-                    database -> DriverManager.getConnection(
-                            local.jdbcUrl().replace("/postgres?", "/" + database + "?"), "local", ""),
-                    local.login());
+            Server stock = new Server("stock", local::connect, local.login());
             Server platform = new Server("SPG99", dev::connect, BenchLogins.gateway(dev));
             for (String size : sizes) {
                 int accounts = PgBenchTables.accounts(PgBenchTables.megabytes(spec, size));

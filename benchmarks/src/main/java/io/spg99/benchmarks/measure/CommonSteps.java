@@ -65,7 +65,7 @@ public final class CommonSteps {
         return Duration.ofNanos(System.nanoTime() - begin);
     }
 
-    /** Stops a database of the demo tenant, and waits until all that it has written is in a snapshot. */
+    /** Stops a database of the demo tenant, and waits until all that it has written is in a snapshot. Its next wake is cold. */
     public static void sleep(DevProcess dev, String database, Duration limit) {
         dev.api().stop(dev.get("tenant"), database);
         dev.api().awaitSnapshot(dev.get("tenant"), database, limit);

@@ -2,6 +2,8 @@ package io.spg99.benchmarks.measure;
 
 import io.spg99.harness.DevProcess;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -17,6 +19,9 @@ public final class ProcessorTime {
     private static final int UTIME = 11;
 
     private static final int CUTIME = 13;
+
+    /** In {@code /proc/stat}: user, nice, system, interrupts and soft interrupts. */
+    private static final List<Integer> BUSY = List.of(1, 2, 3, 6, 7);
 
     /** The processes of one kind, which are listed again at each call. */
     @FunctionalInterface
@@ -42,6 +47,14 @@ public final class ProcessorTime {
             sum += own(pid) + ofEndedChildren(pid);
         }
         return sum;
+    }
+
+    /** Returns the CPU time of the whole machine, including the kernel's threads, but without this process. */
+    public static long ofOtherProcesses() throws IOException {
+        String[] total = Files.readAllLines(Path.of("/proc/stat")).getFirst().split(" +", -1);
+        long busy =
+                BUSY.stream().mapToLong(field -> Long.parseLong(total[field])).sum();
+        return busy * TICK_NANOS - own(ProcessHandle.current().pid());
     }
 
     static long ofEndedChildren(long pid) throws IOException {

@@ -2,19 +2,25 @@ package io.spg99.benchmarks.sql;
 
 import io.spg99.benchmarks.measure.BaselineBuild;
 import io.spg99.benchmarks.measure.Benchmark;
+import io.spg99.benchmarks.measure.CommonSteps;
 import io.spg99.benchmarks.measure.Measurements;
 import io.spg99.benchmarks.measure.Ratio;
 import io.spg99.benchmarks.workload.PgBench;
 import io.spg99.benchmarks.workload.PlatformDatabase;
 import io.spg99.catalog.sql.Queries;
 import io.spg99.harness.DevProcess;
+import io.spg99.harness.client.WakeKind;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
@@ -24,10 +30,14 @@ import picocli.CommandLine.Option;
 @Command(
         name = "builds",
         footer = "spg99 bench builds --baseline ../older/lib",
-        description = "A bulk load, TPC-B and a wake, beside another build of SPG99.")
+        description = "A bulk load, commits, sustained writes and a cold wake, beside another build of SPG99.")
 public final class BuildsBench extends Benchmark {
 
     private static final String ROW = "%-26s %10s %10s %7s%n";
+    private static final String PREPARED = "--protocol=prepared";
+
+    /** The inserts have at most as many clients as in {@link WritesBench}. */
+    private static final int WRITERS = 4;
 
     @Option(
             names = "--baseline",
@@ -36,7 +46,7 @@ public final class BuildsBench extends Benchmark {
     private Optional<Path> baseline = Optional.empty();
 
     /** The builds begin the rounds in turn, so only an even number treats them alike. */
-    @Option(names = "--rounds", description = "Interleaved rounds of load and TPC-B (default: ${DEFAULT-VALUE}).")
+    @Option(names = "--rounds", description = "Interleaved rounds of the writes (default: ${DEFAULT-VALUE}).")
     private int rounds = 6;
 
     @Option(names = "--wakes", description = "Measured wakes of each build (default: ${DEFAULT-VALUE}).")
@@ -57,14 +67,31 @@ public final class BuildsBench extends Benchmark {
     @Option(names = "--pause", description = "Milliseconds before each wake (default: ${DEFAULT-VALUE}).")
     private int pauseMillis = 300;
 
-    /** @param load in seconds */
-    private record Side(PlatformDatabase database, List<Double> load, List<Double> tps, Measurements wakes) {
+    private enum Figure {
+        LOAD("load with indexes, s"),
+        TPCB("TPC-B, tps"),
+        COMMIT("a commit of one client, ms"),
+        INSERTS("inserts in batches, rows/s"),
+        WAKE("cold wake to a row, ms");
+
+        private final String title;
+
+        Figure(String title) {
+            this.title = title;
+        }
+    }
+
+    private record Side(DevProcess dev, PlatformDatabase database, Map<Figure, List<Double>> figures) {
 
         static Side of(DevProcess dev) {
             PlatformDatabase database = new PlatformDatabase(dev, dev.get("database"), 0);
             database.change("{\"size\": \"L2\", \"autoscale\": false}");
             database.rest();
-            return new Side(database, new ArrayList<>(), new ArrayList<>(), new Measurements());
+            return new Side(dev, database, new EnumMap<>(Figure.class));
+        }
+
+        List<Double> all(Figure figure) {
+            return figures.computeIfAbsent(figure, any -> new ArrayList<>());
         }
     }
 
@@ -86,14 +113,18 @@ public final class BuildsBench extends Benchmark {
             List<Side> sides = List.of(Side.of(own), Side.of(other));
             for (int round = 0; round < rounds; round++) {
                 for (Side side : inTurn(sides, round)) {
-                    write(side);
+                    write(side, directory.resolve("script.sql"));
                 }
             }
             for (int round = -warmUp; round < wakes; round++) {
                 for (Side side : inTurn(sides, round)) {
-                    Duration took = wake(side.database());
+                    // An older build may not count its wakes, but a stop on request leaves no build a cache.
+                    double millis = side.dev().equals(own)
+                            ? WakeKind.COLD.expect(own.api(), () -> wake(side.database()))
+                            : wake(side.database());
+                    side.database().rest();
                     if (round >= 0) {
-                        side.wakes().add(took);
+                        side.all(Figure.WAKE).add(millis);
                     }
                 }
             }
@@ -111,46 +142,59 @@ public final class BuildsBench extends Benchmark {
         return round % 2 == 0 ? sides : sides.reversed();
     }
 
-    private void write(Side side) throws IOException {
-        PgBench pgbench = side.database().pgbench();
+    /** The database rests after each load, because its snapshots would otherwise run during the next one. */
+    private void write(Side side, Path script) throws IOException, SQLException {
+        PlatformDatabase database = side.database();
+        PgBench pgbench = database.pgbench();
         long begin = System.nanoTime();
         pgbench.fill(scale);
-        double load = (System.nanoTime() - begin) / 1e9;
-        // The snapshots of the load would otherwise run during TPC-B.
-        side.database().rest();
-        double tps = pgbench.run(clients, Duration.ofSeconds(seconds), List.of("--protocol=prepared"))
-                .tps();
-        side.load().add(load);
-        side.tps().add(tps);
-        side.database().rest();
+        side.all(Figure.LOAD).add((System.nanoTime() - begin) / 1e9);
+        database.rest();
+
+        Duration duration = Duration.ofSeconds(seconds);
+        side.all(Figure.TPCB)
+                .add(pgbench.run(clients, duration, List.of(PREPARED)).tps());
+        database.rest();
+
+        List<String> ofScript = List.of(PREPARED, "--file=" + script);
+        Files.writeString(script, "INSERT INTO pgbench_history (aid) VALUES (1)");
+        side.all(Figure.COMMIT)
+                .add(pgbench.run(1, Duration.ofSeconds(Math.ceilDiv(seconds, 4)), ofScript)
+                        .latencies()
+                        .medianMillis());
+
+        CommonSteps.executeAndClose(database.connect(), "DROP TABLE IF EXISTS written", WriteLoad.EVENTS.setup());
+        Files.writeString(script, WriteLoad.EVENTS.transaction());
+        side.all(Figure.INSERTS)
+                .add(pgbench.run(Math.min(clients, WRITERS), duration, ofScript).tps() * WriteLoad.BATCH);
+        database.rest();
     }
 
-    private Duration wake(PlatformDatabase database) throws SQLException, InterruptedException {
+    /** Returns milliseconds. */
+    private double wake(PlatformDatabase database) throws SQLException, InterruptedException {
         TimeUnit.MILLISECONDS.sleep(pauseMillis);
         long begin = System.nanoTime();
-        Duration took;
         try (Connection connection = database.connect()) {
             Queries.one(connection, "SELECT bid FROM pgbench_accounts WHERE aid = 1", Queries.NUMBER);
-            took = Duration.ofNanos(System.nanoTime() - begin);
+            return (System.nanoTime() - begin) / 1e6;
         }
-        database.rest();
-        return took;
     }
 
     private static void print(Side own, Side other) {
         System.out.printf(ROW, "median", "this build", "the other", "ratio");
-        print("load with indexes, s", Measurements.median(own.load()), Measurements.median(other.load()));
-        print("TPC-B, tps", Measurements.median(own.tps()), Measurements.median(other.tps()));
-        print("wake to a row, ms", own.wakes().medianMillis(), other.wakes().medianMillis());
-        System.out.printf("loads of all rounds, s: %s and %s%n", each(own.load()), each(other.load()));
-        System.out.printf("TPC-B of all rounds, tps: %s and %s%n", each(own.tps()), each(other.tps()));
-    }
-
-    private static void print(String name, double own, double other) {
-        System.out.printf(ROW, name, "%.1f".formatted(own), "%.1f".formatted(other), Ratio.text(own, other));
+        for (Figure figure : Figure.values()) {
+            double ours = Measurements.median(own.all(figure));
+            double theirs = Measurements.median(other.all(figure));
+            System.out.printf(
+                    ROW, figure.title, "%.2f".formatted(ours), "%.2f".formatted(theirs), Ratio.text(ours, theirs));
+        }
+        for (Figure figure : EnumSet.complementOf(EnumSet.of(Figure.WAKE))) {
+            System.out.printf(
+                    "%s, of all rounds: %s and %s%n", figure.title, each(own.all(figure)), each(other.all(figure)));
+        }
     }
 
     private static List<String> each(List<Double> values) {
-        return values.stream().map("%.1f"::formatted).toList();
+        return values.stream().map("%.2f"::formatted).toList();
     }
 }

@@ -6,6 +6,7 @@ import io.spg99.benchmarks.workload.PgBenchTables;
 import io.spg99.harness.DevProcess;
 import io.spg99.harness.FarBucket;
 import io.spg99.harness.LocalPostgres;
+import io.spg99.harness.client.WakeKind;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -42,6 +43,13 @@ public final class BigBench extends Benchmark {
             defaultValue = "load,index,scan,select,tpcb,wake,woken,uploads,crash",
             description = "What to measure (default: ${DEFAULT-VALUE}).")
     private List<Row> rows = List.of();
+
+    @Option(
+            names = "--wakes",
+            split = ",",
+            defaultValue = "cold,warm",
+            description = "The wakes of the rows wake and woken (default: ${DEFAULT-VALUE}).")
+    private List<WakeKind> wakes = List.of();
 
     @Option(
             names = "--size",
@@ -138,8 +146,16 @@ public final class BigBench extends Benchmark {
                     case SCAN -> work.scan();
                     case SELECT -> work.transactions("select-only", "select-only", clients, duration);
                     case TPCB -> work.transactions("TPC-B", "tpcb-like", clients, duration);
-                    case WAKE -> work.scanAfterWake();
-                    case WOKEN -> work.selectAfterWake(clients, duration);
+                    case WAKE -> {
+                        for (WakeKind kind : wakes) {
+                            work.scanAfterWake(kind);
+                        }
+                    }
+                    case WOKEN -> {
+                        for (WakeKind kind : wakes) {
+                            work.selectAfterWake(kind, clients, duration);
+                        }
+                    }
                     case UPLOADS -> work.uploads(rate, duration, directory.resolve("updates.sql"));
                     case CRASH -> work.crashAfterLoad();
                 }

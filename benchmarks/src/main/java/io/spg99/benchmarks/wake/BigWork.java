@@ -15,6 +15,7 @@ import io.spg99.catalog.sql.Queries;
 import io.spg99.harness.DevProcess;
 import io.spg99.harness.LocalPostgres;
 import io.spg99.harness.PostgresProcesses;
+import io.spg99.harness.client.WakeKind;
 import io.spg99.operations.pki.PlatformPki;
 import io.spg99.postgres.wal.Lsn;
 import java.io.IOException;
@@ -33,6 +34,8 @@ import java.util.concurrent.FutureTask;
 final class BigWork {
 
     private static final String CACHE_LIMIT = "SELECT limit_bytes >> 20 FROM spg99.cache";
+    private static final String READ_INDEX =
+            "BEGIN; SET LOCAL enable_seqscan = off; SELECT count(aid) FROM pgbench_accounts; COMMIT";
     private static final String COMMIT = "UPDATE pgbench_branches SET bbalance = (%s) WHERE bid = 1";
 
     @FunctionalInterface
@@ -115,11 +118,23 @@ final class BigWork {
     }
 
     /** The time includes the wake. The stock server keeps running, and has just read the table. */
-    void scanAfterWake() throws Exception {
-        database.rest();
-        settle(ours);
+    void scanAfterWake(WakeKind kind) throws Exception {
+        sleep(kind);
         scan(stock);
-        print("scan after a wake", seconds(stock, this::scan), seconds(ours, this::scan), "s");
+        double base = seconds(stock, this::scan);
+        print("scan after a " + kind + " wake", base, kind.expect(dev.api(), () -> seconds(ours, this::scan)), "s");
+    }
+
+    /** Before a warm wake, the database reads its table and the index, as the stock server has done. */
+    private void sleep(WakeKind next) throws Exception {
+        if (next == WakeKind.WARM) {
+            CommonSteps.executeAndClose(database.connect(), READ_INDEX);
+            scan(ours);
+            next.sleep(dev.api(), dev.get("tenant"), dev.get("database"));
+        } else {
+            database.rest();
+        }
+        settle(ours);
     }
 
     private void scan(Side side) throws SQLException {
@@ -132,18 +147,25 @@ final class BigWork {
 
     /** @param script one of pgbench's own */
     void transactions(String row, String script, int clients, Duration duration) throws Exception {
-        List<String> options = List.of("--protocol=prepared", "--builtin=" + script);
-        double base = stock.pgbench().run(clients, duration, options).tps();
+        double base = rate(stock, script, clients, duration);
         settle(stock);
-        print(row, base, ours.pgbench().run(clients, duration, options).tps(), "tps");
+        print(row, base, rate(ours, script, clients, duration), "tps");
         settle(ours);
     }
 
+    private static double rate(Side side, String script, int clients, Duration duration) throws IOException {
+        return side.pgbench()
+                .run(clients, duration, List.of("--protocol=prepared", "--builtin=" + script))
+                .tps();
+    }
+
     /** The clients' logins wake the database. The stock server keeps running, with the kernel's cache. */
-    void selectAfterWake(int clients, Duration duration) throws Exception {
-        database.rest();
+    void selectAfterWake(WakeKind kind, int clients, Duration duration) throws Exception {
+        sleep(kind);
+        double base = rate(stock, "select-only", clients, duration);
+        double tps = kind.expect(dev.api(), () -> rate(ours, "select-only", clients, duration));
+        print("select-only after a " + kind + " wake", base, tps, "tps");
         settle(ours);
-        transactions("select-only after a wake", "select-only", clients, duration);
     }
 
     /** The baseline is the stock server's WAL with its full-page images, which an archive would get. */
@@ -216,7 +238,7 @@ final class BigWork {
     /** The cache's limit changes with the free space of the disk, and decides many figures. */
     private void print(String row, double base, double value, String unit) throws SQLException {
         System.out.printf(
-                "%-26s stock %9.1f %-5s SPG99 %9.1f %-5s ratio %s, cache limit %s MiB%n",
+                "%-29s stock %9.1f %-5s SPG99 %9.1f %-5s ratio %s, cache limit %s MiB%n",
                 row, base, unit, value, unit, Ratio.text(value, base), ask(ours, CACHE_LIMIT));
     }
 

@@ -11,6 +11,7 @@ import io.spg99.harness.DevProcess;
 import io.spg99.harness.EncryptedBucket;
 import io.spg99.harness.LocalPostgres;
 import io.spg99.harness.PostgresProcesses;
+import io.spg99.harness.client.WakeKind;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -72,6 +73,9 @@ public final class ColdStartBench extends Benchmark {
                     + " and the disk gets done with what was written.")
     private int pauseMillis = 1000;
 
+    @Option(names = "--warm", description = "Also measure a database that finds its kept directory.")
+    private boolean warm;
+
     @Option(names = "--unconfined", description = "Also measure a second platform whose servers are not confined.")
     private boolean unconfined;
 
@@ -100,13 +104,18 @@ public final class ColdStartBench extends Benchmark {
             throws Exception {
         List<Sleeper> databases = new ArrayList<>();
         for (int size : sizes) {
-            databases.add(new Sleeper(dev, "stopped database", size, false));
-            other.ifPresent(platform -> databases.add(new Sleeper(platform, "not confined", size, false)));
-            withKeys.ifPresent(platform -> databases.add(new Sleeper(platform, "encrypted", size, false)));
+            databases.add(new Sleeper(dev, "cold wake", size, false, WakeKind.COLD));
+            other.ifPresent(
+                    platform -> databases.add(new Sleeper(platform, "not confined", size, false, WakeKind.COLD)));
+            withKeys.ifPresent(
+                    platform -> databases.add(new Sleeper(platform, "encrypted", size, false, WakeKind.COLD)));
+        }
+        if (warm) {
+            databases.add(new Sleeper(dev, "warm wake", sizes.getFirst(), false, WakeKind.WARM));
         }
         if (sharedRoles > 0) {
             createSharedRoles(dev);
-            databases.add(new Sleeper(dev, sharedRoles + " shared roles", sizes.getFirst(), true));
+            databases.add(new Sleeper(dev, sharedRoles + " shared roles", sizes.getFirst(), true, WakeKind.COLD));
         }
         for (Sleeper database : databases) {
             database.create();
@@ -128,15 +137,14 @@ public final class ColdStartBench extends Benchmark {
                 if (round >= 0) {
                     databases.forEach(Sleeper::awaitSnapshot);
                 }
-                TimeUnit.MILLISECONDS.sleep(round < 0 ? Math.min(pauseMillis, WARM_UP_PAUSE_MILLIS) : pauseMillis);
-                Duration wake = timed(() -> ask(database.connect()));
+                Duration wake = database.wake(round < 0 ? Math.min(pauseMillis, WARM_UP_PAUSE_MILLIS) : pauseMillis);
                 if (round == rounds - 1) {
                     database.measureDisk();
                 }
                 if (round >= 0) {
                     database.wakes.add(wake);
                 }
-                System.out.printf("  spg99, %d MB %7.1f ms", database.megabytes, wake.toNanos() / 1e6);
+                System.out.printf("  %s, %d MB %7.1f ms", database.label, database.megabytes, wake.toNanos() / 1e6);
                 database.stop();
             }
             Duration start = timed(() -> {
@@ -166,20 +174,29 @@ public final class ColdStartBench extends Benchmark {
         private final String label;
         private final int megabytes;
         private final boolean sharesRoles;
+        private final WakeKind kind;
         private final String name;
         private final Measurements wakes = new Measurements();
         private long disk;
 
-        Sleeper(DevProcess dev, String label, int megabytes, boolean sharesRoles) {
+        Sleeper(DevProcess dev, String label, int megabytes, boolean sharesRoles, WakeKind kind) {
+            this.kind = kind;
             this.label = label;
             this.dev = dev;
             this.megabytes = megabytes;
             this.sharesRoles = sharesRoles;
-            this.name = (sharesRoles ? "shared_" : "mb_") + megabytes;
+            this.name = (sharesRoles ? "shared" : kind) + "_" + megabytes;
         }
 
         Connection connect() throws SQLException {
             return dev.connect(name);
+        }
+
+        Duration wake(long afterMillis) throws Exception {
+            return kind.expect(dev.api(), () -> {
+                TimeUnit.MILLISECONDS.sleep(afterMillis);
+                return timed(() -> ask(connect()));
+            });
         }
 
         void create() throws SQLException {
@@ -202,13 +219,15 @@ public final class ColdStartBench extends Benchmark {
             awaitSnapshot();
         }
 
-        /** Waits until all that the database has written is in a snapshot, as it is after a longer sleep. */
+        /** Waits until all that the database has written is in a snapshot. The sleep before a warm wake puts that off. */
         void awaitSnapshot() {
-            dev.api().awaitSnapshot(dev.get("tenant"), name, SNAPSHOT_LIMIT);
+            if (kind == WakeKind.COLD) {
+                dev.api().awaitSnapshot(dev.get("tenant"), name, SNAPSHOT_LIMIT);
+            }
         }
 
         void stop() {
-            dev.api().stop(dev.get("tenant"), name);
+            kind.sleep(dev.api(), dev.get("tenant"), name);
         }
 
         /** Measures the size of its data directory right after the start. */

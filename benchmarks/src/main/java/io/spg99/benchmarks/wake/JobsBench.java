@@ -7,6 +7,7 @@ import io.spg99.benchmarks.measure.Measurements;
 import io.spg99.benchmarks.workload.DatabaseFleet;
 import io.spg99.catalog.sql.Queries;
 import io.spg99.harness.DevProcess;
+import io.spg99.harness.client.WakeKind;
 import io.spg99.storage.agent.AgentStatements;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -62,6 +63,9 @@ public final class JobsBench extends Benchmark {
     @Option(names = "--pause", description = "Milliseconds before each client's wake (default: ${DEFAULT-VALUE}).")
     private int pauseMillis = 2000;
 
+    @Option(names = "--warm", description = "Let the databases find their kept directories.")
+    private boolean warm;
+
     @Option(names = "--set", paramLabel = "SETTING=VALUE", description = "A setting of the platform.")
     private List<String> settings = List.of();
 
@@ -78,7 +82,7 @@ public final class JobsBench extends Benchmark {
                 directory.resolve("dev"),
                 settings.stream().map(setting -> "-D" + setting).toArray(String[]::new))) {
             int most = Collections.max(counts);
-            DatabaseFleet fleet = DatabaseFleet.make(dev, most + wakes);
+            DatabaseFleet fleet = DatabaseFleet.make(dev, most + wakes).waking(warm ? WakeKind.WARM : WakeKind.COLD);
             List<DatabaseFleet.Member> clients = fleet.members().subList(0, wakes);
             List<DatabaseFleet.Member> withJobs = fleet.members().subList(wakes, wakes + most);
             Instant began = Instant.now();
@@ -117,13 +121,7 @@ public final class JobsBench extends Benchmark {
                     break;
                 }
             }
-            while (!areDone(dev, due, time)) {
-                if (Instant.now().isAfter(time.plus(RUN_LIMIT))) {
-                    throw new IllegalStateException(
-                            "not all databases have run their job and stopped: limit=" + RUN_LIMIT);
-                }
-                TimeUnit.MILLISECONDS.sleep(POLL.toMillis());
-            }
+            awaitDone(dev, due, time);
             fleet.sleep(clients);
             collect(fleet, due, time).forEach(delays::add);
         }
@@ -150,7 +148,7 @@ public final class JobsBench extends Benchmark {
     }
 
     /** Returns the time at which all are due. It chooses a later one if they were not asleep early enough. */
-    private static Instant schedule(DatabaseFleet fleet, List<DatabaseFleet.Member> members, Duration estimate)
+    static Instant schedule(DatabaseFleet fleet, List<DatabaseFleet.Member> members, Duration estimate)
             throws Exception {
         ZonedDateTime time = ZonedDateTime.now(ZoneOffset.UTC)
                 .plus(estimate.multipliedBy(3).dividedBy(2).plus(REST))
@@ -175,6 +173,16 @@ public final class JobsBench extends Benchmark {
         }
     }
 
+    static void awaitDone(DevProcess dev, List<DatabaseFleet.Member> members, Instant time)
+            throws InterruptedException {
+        while (!areDone(dev, members, time)) {
+            if (Instant.now().isAfter(time.plus(RUN_LIMIT))) {
+                throw new IllegalStateException("not all databases have run their job and stopped: limit=" + RUN_LIMIT);
+            }
+            TimeUnit.MILLISECONDS.sleep(POLL.toMillis());
+        }
+    }
+
     /**
      * Whether each database sleeps again and has a later job. This wakes none, and stops at the first that is not done.
      */
@@ -187,7 +195,7 @@ public final class JobsBench extends Benchmark {
         });
     }
 
-    private static Queue<Duration> collect(DatabaseFleet fleet, List<DatabaseFleet.Member> members, Instant time)
+    static Queue<Duration> collect(DatabaseFleet fleet, List<DatabaseFleet.Member> members, Instant time)
             throws Exception {
         Queue<Duration> delays = new ConcurrentLinkedQueue<>();
         CommonSteps.forEach(members, AT_ONCE, member -> {

@@ -6,6 +6,7 @@ import io.spg99.benchmarks.measure.LiveHeap;
 import io.spg99.benchmarks.measure.Measurements;
 import io.spg99.catalog.sql.Queries;
 import io.spg99.harness.DevProcess;
+import io.spg99.harness.client.WakeKind;
 import io.spg99.snapshot.Manifest;
 import io.spg99.snapshot.SnapshotStore;
 import io.spg99.snapshot.build.GeneratedRelation;
@@ -22,7 +23,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * Compares the wake of a database of 10 MB with that of the same database plus a generated relation, which no query
+ * Compares the cold wake of a database of 10 MB with that of the same database plus a generated relation, which no query
  * reads. Each has a platform of its own, so that the heap of each can be measured.
  */
 @Command(
@@ -105,12 +106,14 @@ public final class LargeBench extends Benchmark {
         }
     }
 
-    private static Duration wake(DevProcess dev) throws SQLException {
-        long begin = System.nanoTime();
-        try (Connection connection = dev.connect()) {
-            Queries.one(connection, "SELECT length(v) FROM t WHERE id = 4711", Queries.NUMBER);
-            return Duration.ofNanos(System.nanoTime() - begin);
-        }
+    private static Duration wake(DevProcess dev) throws Exception {
+        return WakeKind.COLD.expect(dev.api(), () -> {
+            long begin = System.nanoTime();
+            try (Connection connection = dev.connect()) {
+                Queries.one(connection, "SELECT length(v) FROM t WHERE id = 4711", Queries.NUMBER);
+                return Duration.ofNanos(System.nanoTime() - begin);
+            }
+        });
     }
 
     /** Stops both databases, and waits for their last snapshots. */

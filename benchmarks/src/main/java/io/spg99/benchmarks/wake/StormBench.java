@@ -12,6 +12,7 @@ import io.spg99.benchmarks.sql.IdleClient;
 import io.spg99.benchmarks.workload.DatabaseFleet;
 import io.spg99.benchmarks.workload.LocalFleet;
 import io.spg99.harness.DevProcess;
+import io.spg99.harness.client.WakeKind;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -52,6 +53,9 @@ public final class StormBench extends Benchmark {
             names = "--servers-at-once",
             description = "Stock servers that start at one time (default: two for each processor).")
     private int serversAtOnce = 0;
+
+    @Option(names = "--warm", description = "Let the databases find their kept directories.")
+    private boolean warm;
 
     @Option(
             names = "--set",
@@ -95,7 +99,7 @@ public final class StormBench extends Benchmark {
                         directory.resolve("dev"),
                         settings.stream().map(setting -> "-D" + setting).toArray(String[]::new));
                 LocalFleet stock = LocalFleet.make(directory.resolve("stock"), servers, Map.of(), atOnce)) {
-            DatabaseFleet fleet = DatabaseFleet.make(dev, databases);
+            DatabaseFleet fleet = DatabaseFleet.make(dev, databases).waking(warm ? WakeKind.WARM : WakeKind.COLD);
             fleet.fill(databases);
             fleet.sleep(databases);
             measure(dev, fleet, stock, loops);
@@ -159,6 +163,9 @@ public final class StormBench extends Benchmark {
         System.out.printf(
                 "%n%d databases at once, median of %d rounds: ratio of wakes to starts of stock servers %.2f%n",
                 databases, rounds, ratios.isEmpty() ? Double.NaN : Measurements.median(ratios));
+        System.out.printf(
+                "all wakes, with those of the fill: %d warm, %d cold%n",
+                WakeKind.WARM.count(dev.api()), WakeKind.COLD.count(dev.api()));
         WakePhases.print(before, WakePhases.read(dev.api()));
     }
 

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.benchmarks.measure.CommonSteps;
 import io.spg99.harness.DevProcess;
 import io.spg99.harness.client.ApiClient;
+import io.spg99.harness.client.WakeKind;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
@@ -37,8 +38,10 @@ public final class DatabaseFleet {
 
     private final DevProcess dev;
     private final List<Member> members;
+    private final WakeKind wakes;
 
-    private DatabaseFleet(DevProcess dev, List<Member> members) {
+    private DatabaseFleet(DevProcess dev, List<Member> members, WakeKind wakes) {
+        this.wakes = wakes;
         this.dev = dev;
         this.members = members;
     }
@@ -59,7 +62,7 @@ public final class DatabaseFleet {
                             made.path("pg_password").asText()))
                     .forEach(members::add);
         }
-        DatabaseFleet fleet = new DatabaseFleet(dev, List.copyOf(members));
+        DatabaseFleet fleet = new DatabaseFleet(dev, List.copyOf(members), WakeKind.COLD);
         long begin = System.nanoTime();
         CommonSteps.forEach(
                 members,
@@ -68,6 +71,18 @@ public final class DatabaseFleet {
                         "/v2/tenants/" + member.tenant() + "/dbs", "{\"name\":\"%s\"}".formatted(member.name()))));
         System.out.printf("made in %.0f s%n", (System.nanoTime() - begin) / 1e9);
         return fleet;
+    }
+
+    /** Makes copies of the demo database in its tenant, and names them {@code prefix_0} and so on. */
+    public static DatabaseFleet copyDemo(DevProcess dev, String prefix, int databases) throws SQLException {
+        List<Member> members = IntStream.range(0, databases)
+                .mapToObj(number -> new Member(dev.get("tenant"), prefix + "_" + number, dev.user(), dev.password()))
+                .toList();
+        for (Member member : members) {
+            CommonSteps.executeAndClose(
+                    dev.connect("postgres"), "CREATE DATABASE " + member.name() + " TEMPLATE " + dev.get("database"));
+        }
+        return new DatabaseFleet(dev, members, WakeKind.COLD);
     }
 
     public static JsonNode created(ApiClient.Answer answer) {
@@ -79,7 +94,12 @@ public final class DatabaseFleet {
 
     /** Returns the same databases on a platform that was started again. */
     public DatabaseFleet on(DevProcess again) {
-        return new DatabaseFleet(again, members);
+        return new DatabaseFleet(again, members, wakes);
+    }
+
+    /** Returns the same databases, whose wakes after a {@link #sleep} are of this kind. */
+    public DatabaseFleet waking(WakeKind kind) {
+        return new DatabaseFleet(dev, members, kind);
     }
 
     public List<Member> members() {
@@ -98,8 +118,8 @@ public final class DatabaseFleet {
     }
 
     /**
-     * Stops the first {@code count} databases, and waits until all that they have written is in snapshots, as it is
-     * after a longer sleep.
+     * Stops the first {@code count} databases, and waits until all that they have written is in snapshots, unless
+     * their wakes are to be warm.
      */
     public void sleep(int count) throws Exception {
         sleep(members.subList(0, count));
@@ -111,7 +131,10 @@ public final class DatabaseFleet {
 
     public void sleep(List<Member> awake) throws Exception {
         ApiClient api = dev.api();
-        CommonSteps.forEach(awake, AT_ONCE, member -> api.stop(member.tenant(), member.name()));
+        CommonSteps.forEach(awake, AT_ONCE, member -> wakes.sleep(api, member.tenant(), member.name()));
+        if (wakes == WakeKind.WARM) {
+            return;
+        }
         for (Member member : awake) {
             api.awaitDatabase(
                     member.tenant(),

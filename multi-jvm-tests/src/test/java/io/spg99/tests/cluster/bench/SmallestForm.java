@@ -12,9 +12,10 @@ import java.util.stream.Stream;
 enum SmallestForm {
     COLD_START(
             Subject.WAKES,
-            "cold-start --sizes 1 --rounds 1 --warm-up 0 --pause 0 --unconfined --encrypted --shared-roles 2",
+            "cold-start --warm --sizes 1 --rounds 1 --warm-up 0 --pause 0 --unconfined --encrypted --shared-roles 2",
             """
-            spg99, stopped database, 1 MB # # # #
+            spg99, cold wake, 1 MB # # # #
+            spg99, warm wake, 1 MB # # # #
             spg99, not confined, 1 MB # # # #
             PostgreSQL, local directory # # #
             confined to not confined: #
@@ -37,9 +38,26 @@ enum SmallestForm {
             a commit, ms # # # # #
             branch to a row, ms # # # # #
             restore to a row, ms # # # # #"""),
-    STORM(Subject.WAKES, "storm --databases 2 --servers 1 --rounds 1", """
+    STORM(Subject.WAKES, "storm --databases 2 --servers 1 --rounds 1 --warm", """
+            all wakes, with those of the fill: 4 warm, 2 cold
             round 1 # # # # 0 # # # # # #
             ratio of wakes to starts of stock servers #"""),
+    CYCLE(Subject.WAKES, "cycle --data empty --databases 1 --rounds 1 --warm-up 0 --copies 1", """
+            empty, connection, read 1 # # # # # # 1 0 #
+            empty, connection, write 1 # # # # # # # # #
+            empty, HTTP, read 1 # # # # # # # # #
+            empty, HTTP, write 1 # # # # # # # # #
+            empty, each, read 1 # # # # # # # # #
+            empty, template, write 1 # # # # # # 0 1 0
+            empty, job, write 1 # # # # # # # # #"""),
+    CYCLE_LARGE(
+            Subject.STORAGE,
+            "cycle --data large --size 1MB --tables 2 --rows connection,woken --statements read --databases 1"
+                    + " --rounds 1 --warm-up 0 --clients 1 --seconds 0",
+            """
+            large, connection, read 1 # # # # # # # # #
+            scan after a warm wake stock # s SPG99 # s ratio #
+            select-only after a cold wake stock # tps SPG99 # tps ratio #"""),
     JOBS(Subject.WAKES, "jobs --databases 2 --rounds 1 --wakes 1 --pause 0", """
             2 due, each has run once: delay first # ms, median # ms, last # ms
             a client's wake: usually # ms, meanwhile median # ms, most # ms, ratio #"""),
@@ -164,8 +182,10 @@ enum SmallestForm {
             scan stock # s SPG99 # s ratio #, cache limit # MiB
             select-only stock # tps SPG99 # tps ratio #
             TPC-B stock # tps SPG99 # tps ratio #
-            scan after a wake stock # s SPG99 # s ratio #
-            select-only after a wake stock # tps SPG99 # tps ratio #, cache limit # MiB
+            scan after a warm wake stock # s SPG99 # s ratio #
+            scan after a cold wake stock # s SPG99 # s ratio #
+            select-only after a warm wake stock # tps SPG99 # tps ratio #
+            select-only after a cold wake stock # tps SPG99 # tps ratio #, cache limit # MiB
             upload for each update stock # bytes SPG99 # bytes ratio #
             # bytes were uploaded for each byte of WAL
             crash at the end of a load stock # s SPG99 # s ratio #
@@ -197,7 +217,9 @@ enum SmallestForm {
             """
             load with indexes, s # # #
             TPC-B, tps # # #
-            wake to a row, ms # # #"""),
+            inserts in batches, rows/s # # #
+            a commit of one client, ms # # #
+            cold wake to a row, ms # # #"""),
     REPLAY(
             Subject.COPIES,
             "replay --size 1MB --load-size 1MB --seconds 0 --snapshots 1 --clients 1 --think-time 100",
@@ -279,8 +301,11 @@ enum SmallestForm {
             stock, promoted by hand: pause median # ms, longest # ms; then # of the earlier rate"""),
     SUMMARY(Subject.CLUSTERS, "summary --trial", """
             Both sides run PostgreSQL # (build #-icu#-lz4).
-            until its first row | # ms | # ms to start it
-            after a wake | # tps | # tps with a warm cache |
+            a warm wake | # ms | # ms to start it
+            a cold wake | # ms | # ms to start it
+            after a warm wake | # tps | # tps with a warm cache |
+            after a cold wake | # tps | # tps with a warm cache |
+            with the snapshots | # ms | # ms for a start
             over TLS | # tps | # tps with three standbys; # alone
             for 40 s | # rows/s | # rows/s with three standbys; # alone |
             until its first row | # ms | # ms for `pg_basebackup`

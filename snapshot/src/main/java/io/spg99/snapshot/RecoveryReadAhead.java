@@ -43,7 +43,10 @@ public final class RecoveryReadAhead {
      */
     public static void start(
             SnapshotReader snapshot, ReadThrough agent, PgWalDirectory wal, Lsn redo, long most, Executor blocking) {
-        if (wal.end().minus(redo) > LITTLE_WAL) {
+        // Each short generation may change other blocks, and each block could cost a round trip.
+        boolean hasLaterGeneration =
+                wal.history().upTo(wal.end()).last().begin().isAfter(redo);
+        if (wal.end().minus(redo) > LITTLE_WAL || hasLaterGeneration) {
             blocking.execute(() -> run(snapshot, agent, () -> WalBlocks.read(wal, redo), most));
         }
     }

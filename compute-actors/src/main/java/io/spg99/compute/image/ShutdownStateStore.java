@@ -75,7 +75,7 @@ record ShutdownStateStore(ObjectStore objects, TimelineId timeline) {
     private static final long MOST_STATISTICS_BYTES = 128 << 20;
 
     private String key(int generation, Lsn end) {
-        return PageKeys.shutdownStates(timeline) + "%016X-%08X".formatted(end.value(), generation);
+        return PageKeys.shutdownState(timeline, generation, end);
     }
 
     /**

@@ -40,7 +40,7 @@ public interface StartFiles {
      * generation. Blocks.
      *
      * @param image key of the timeline's base image
-     * @param previous no generation between this one and {@code generation} was started
+     * @param previous no snapshot has WAL of a later generation than this one
      * @param cacheLimit the bytes of the read-through cache above which blocks are evicted
      */
     Chosen choose(String image, TimelineBase base, int generation, int previous, long cacheLimit) throws IOException;

@@ -25,8 +25,8 @@ import java.util.regex.Pattern;
  * @param failures the database's failed starts since it was last ready; for a candidate, the failed candidates of this
  *     writer
  * @param wantedSince when its first client began to wait, if that is known; a tenant's generations start in this order
- * @param previous no generation between this number and {@code generation} has written; a lower value than 1 means that
- *     this is not known
+ * @param previous no snapshot has WAL of a generation between this number and {@code generation}, though those may have
+ *     written; a lower value than 1 means that this is not known
  * @param tenant the name of the database's tenant, because tenants take turns
  * @param logical whether the server has logical replication
  * @param limits the limits with which the server starts

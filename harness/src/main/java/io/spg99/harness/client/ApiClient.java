@@ -160,7 +160,7 @@ public final class ApiClient {
         return last.body();
     }
 
-    /** Waits until the newest snapshot contains all WAL of a stopped database. */
+    /** Waits until the newest snapshot contains all WAL of a database. After an idle sleep, {@link #stop} it first. */
     public void awaitSnapshot(String tenant, String database, Duration limit) {
         awaitDatabase(
                 tenant,

@@ -370,6 +370,8 @@ record CommandRouter(
     }
 
     private void onLocate(Existing database, Locate locate) {
+        // Otherwise each copy of a template would replay that WAL, and store its blocks.
+        parts.storage.hurrySnapshot(database);
         parts.checkpoints.before(database, locate.moment(), state -> parts.questions.onLocate(state, locate));
     }
 
@@ -463,7 +465,7 @@ record CommandRouter(
             case RESPAWN_QUORUM -> runNow(() -> parts.storageEvents.askQuorumAgain(database));
             case ARCHIVE, FIND_END, CATCH_UP_DEADLINE, RESTORE_PAUSE, RESTORE_DEADLINE, RESTORE_ANSWER, EXPIRY ->
                 perform(database, parts.historyEvents.onElapsed(database, timer));
-            case MAX_PAUSE, POINT_PAUSE, POINT_ANSWER, SCHEDULE_PAUSE, RECORD_ARCHIVE ->
+            case MAX_PAUSE, POINT_PAUSE, POINT_ANSWER, SCHEDULE_PAUSE, RECORD_ARCHIVE, SNAPSHOT_DUE ->
                 perform(database, parts.historyEvents.onElapsed(database, timer));
             case FRESH_CHECKPOINT -> runNow(() -> parts.checkpoints.release(database));
             case PUBLISH -> runNow(() -> parts.projection.publish(database));

@@ -107,7 +107,7 @@ class DatabaseCancellationTest {
                     () -> world.ended(2, "stopped"),
                     this::promise,
                     () -> {
-                        histories.nextArchive().answer().complete(new HistoryAnswer.Archived());
+                        histories.nextArchive().answer().complete(new HistoryAnswer.Archived(Optional.empty()));
                         awaitSeal();
                     },
                     () -> seals.getLast().answer().completeExceptionally(new IOException("the bucket is away")));
@@ -278,7 +278,7 @@ class DatabaseCancellationTest {
     void givenANewTimeline_thenItIsTooLate_andTheRestoreEnds() {
         Scene scene = new Scene();
         scene.restore().forEach(Runnable::run);
-        scene.histories.nextArchive().answer().complete(new HistoryAnswer.Archived());
+        scene.histories.nextArchive().answer().complete(new HistoryAnswer.Archived(Optional.empty()));
         QuorumCommand.Create create = scene.world.expectQuorum(QuorumCommand.Create.class);
 
         assertRefused(scene.cancel(Kind.RESTORE), "too late");

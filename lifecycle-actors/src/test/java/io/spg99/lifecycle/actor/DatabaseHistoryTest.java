@@ -163,7 +163,7 @@ class DatabaseHistoryTest {
     private void archive(Lsn end) {
         FakeHistories.Call<Lsn, HistoryAnswer.Archived> call = histories.nextArchive();
         assertEquals(end, call.request());
-        call.answer().complete(new HistoryAnswer.Archived());
+        call.answer().complete(new HistoryAnswer.Archived(Optional.empty()));
     }
 
     private SealRequest seal() {
@@ -397,7 +397,7 @@ class DatabaseHistoryTest {
         world.say(advanced(2, LINEAGE, END, List.of(), true));
         FakeHistories.Call<Lsn, HistoryAnswer.Archived> first = histories.nextArchive();
         world.say(advanced(2, LINEAGE, END.plus(120), List.of(), true));
-        first.answer().complete(new HistoryAnswer.Archived());
+        first.answer().complete(new HistoryAnswer.Archived(Optional.empty()));
 
         archive(END.plus(120));
         world.expectStopped();
@@ -433,7 +433,7 @@ class DatabaseHistoryTest {
         world.expectQuorum(QuorumCommand.Confirm.class).replyTo().tell(Optional.of(walAt(END)));
         FakeHistories.Call<Lsn, HistoryAnswer.Archived> upload = histories.nextArchive();
         answers.expectNoMessage(Duration.ofMillis(20));
-        upload.answer().complete(new HistoryAnswer.Archived());
+        upload.answer().complete(new HistoryAnswer.Archived(Optional.empty()));
         assertEquals(
                 END,
                 answers.expectMessageClass(HistoryReply.Located.class).source().limit());
@@ -553,7 +553,7 @@ class DatabaseHistoryTest {
         FakeHistories.Call<Lsn, HistoryAnswer.Archived> upload = histories.nextArchive();
         assertFalse(wrote(world, TimelineReplaced.class));
         assertEquals(1, world.started.size());
-        upload.answer().complete(new HistoryAnswer.Archived());
+        upload.answer().complete(new HistoryAnswer.Archived(Optional.empty()));
         world.expectQuorum(QuorumCommand.Create.class).replyTo().tell(new QuorumReply.Created());
 
         DatabaseView view = world.accepted();
@@ -948,7 +948,7 @@ class DatabaseHistoryTest {
         FakeHistories.Call<Lsn, HistoryAnswer.Archived> upload = histories.nextArchive();
 
         world.timePasses(Duration.ofSeconds(4));
-        upload.answer().complete(new HistoryAnswer.Archived());
+        upload.answer().complete(new HistoryAnswer.Archived(Optional.empty()));
 
         assertEquals(END, seal().cut().archived());
     }

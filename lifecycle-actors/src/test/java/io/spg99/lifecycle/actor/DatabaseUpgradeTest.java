@@ -106,7 +106,7 @@ class DatabaseUpgradeTest {
                 .replyTo()
                 .tell(new QuorumReply.Prepared(
                         3, Samples.BASE.history().append(2, Samples.BASE.end()), END, List.of()));
-        histories.nextArchive().answer().complete(new HistoryAnswer.Archived());
+        histories.nextArchive().answer().complete(new HistoryAnswer.Archived(Optional.empty()));
         FakeHistories.Call<SealRequest, HistoryAnswer.OfSeal> seal = histories.nextSeal();
         world.timePasses(Duration.ofMinutes(30));
         finish(seal, IMAGE_OF_18);

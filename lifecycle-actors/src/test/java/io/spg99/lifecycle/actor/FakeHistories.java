@@ -109,7 +109,7 @@ public final class FakeHistories implements TimelineHistories {
 
     @Override
     public CompletionStage<HistoryAnswer.Archived> archive(
-            TimelineBase base, WalHistory history, Lsn end, List<WalSource> sources) {
+            TimelineBase base, WalHistory history, Lsn end, List<WalSource> sources, Optional<Lsn> examineFrom) {
         return add(archives, end);
     }
 

@@ -111,8 +111,8 @@ final class ModelBucket implements TimelineHistories {
 
     @Override
     public CompletionStage<HistoryAnswer.Archived> archive(
-            TimelineBase base, WalHistory history, Lsn end, List<WalSource> sources) {
-        return completedStage(new HistoryAnswer.Archived());
+            TimelineBase base, WalHistory history, Lsn end, List<WalSource> sources, Optional<Lsn> examineFrom) {
+        return completedStage(new HistoryAnswer.Archived(Optional.empty()));
     }
 
     @Override

@@ -26,7 +26,7 @@ public final class NoHistories implements TimelineHistories {
 
     @Override
     public CompletionStage<HistoryAnswer.Archived> archive(
-            TimelineBase base, WalHistory history, Lsn end, List<WalSource> sources) {
+            TimelineBase base, WalHistory history, Lsn end, List<WalSource> sources, Optional<Lsn> examineFrom) {
         return refused();
     }
 

@@ -133,6 +133,7 @@ public final class Samples {
                             Optional.empty(),
                             Optional.empty(),
                             Optional.empty(),
+                            Optional.empty(),
                             Optional.empty()),
                     Optional.of(AT),
                     AT),

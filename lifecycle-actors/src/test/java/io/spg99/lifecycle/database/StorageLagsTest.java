@@ -83,7 +83,7 @@ class StorageLagsTest {
         await(SNAPSHOT, 0);
         world.timePasses(Duration.ofSeconds(3));
         world.expectQuorum(QuorumCommand.Confirm.class).replyTo().tell(Optional.empty());
-        histories.nextArchive().answer().complete(new HistoryAnswer.Archived());
+        histories.nextArchive().answer().complete(new HistoryAnswer.Archived(Optional.empty()));
         await(ARCHIVE, 0);
     }
 

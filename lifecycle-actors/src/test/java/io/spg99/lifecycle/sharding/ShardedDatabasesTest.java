@@ -43,6 +43,7 @@ import io.spg99.storage.history.Retained;
 import io.spg99.storage.history.SealRequest;
 import io.spg99.storage.history.Sealed;
 import io.spg99.storage.history.TimelineOwner;
+import io.spg99.storage.history.WalContents;
 import java.io.IOException;
 import java.lang.reflect.Constructor;
 import java.time.Instant;
@@ -221,7 +222,8 @@ class ShardedDatabasesTest {
                 new HistoryReply.Conflict("no"),
                 new HistoryReply.NotFound(),
                 new HistoryReply.Unavailable("later"),
-                new HistoryServiceCommand.Archive(Samples.BASE, Samples.BASE.history(), lsn, List.of(), actor),
+                new HistoryServiceCommand.Archive(
+                        Samples.BASE, Samples.BASE.history(), lsn, List.of(), Optional.of(lsn), actor),
                 new HistoryServiceCommand.Seal(seal, actor),
                 new HistoryServiceCommand.Collect(Samples.BASE, Samples.AT, actor),
                 new HistoryServiceCommand.ListCommits(
@@ -236,7 +238,7 @@ class ShardedDatabasesTest {
                 new HistoryAnswer.Working(),
                 new HistoryAnswer.Failed("no bucket", Optional.empty()),
                 new HistoryAnswer.Failed("no build", Optional.of("17-vector")),
-                new HistoryAnswer.Archived(),
+                new HistoryAnswer.Archived(Optional.of(new WalContents(true, false))),
                 new HistoryAnswer.SealMade(new Sealed("image", Samples.BASE, lsn, at, List.of("gid"), 7)),
                 new HistoryAnswer.SealRefused("no"),
                 new HistoryAnswer.Collected(new Retained(lsn, 2, 1, at)),

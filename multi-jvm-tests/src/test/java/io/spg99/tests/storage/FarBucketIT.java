@@ -16,6 +16,7 @@ import io.spg99.harness.client.Metrics;
 import io.spg99.testrules.Ci;
 import io.spg99.testrules.Slow;
 import io.spg99.testrules.WaitLimits;
+import io.spg99.tests.support.IdleSleep;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -87,7 +88,7 @@ class FarBucketIT {
     }
 
     private interface Step {
-        void run() throws IOException;
+        void run() throws IOException, SQLException;
     }
 
     private interface Damage {
@@ -148,6 +149,25 @@ class FarBucketIT {
                 "bucket_requests")) {
             assertTrue(node.path(field).asDouble() > 0, field + " of " + node);
         }
+    }
+
+    @Test
+    @Order(1)
+    void givenGenerationsWithoutASnapshot_whenAWakeReadsRows_thenNothingIsReadFromTheBucket() throws Exception {
+        IdleSleep.awaitRoomInHour();
+        Step shortWakes = () -> {
+            for (int wake = 1; wake <= 3; wake++) {
+                assertEquals(
+                        1,
+                        number(
+                                "WITH u AS (UPDATE item SET text = text WHERE id = %d RETURNING 1) SELECT count(*) FROM u"
+                                        .formatted(wake * 5000)));
+                assertTrue(IdleSleep.waitsForSnapshot(IdleSleep.await(dev.api(), "demo", "app")));
+            }
+            bucket.awaitQuiet(timeline, QUIET);
+        };
+        assertBestWake(
+                shortWakes, RIGHT_ROWS, ROWS, wake -> wake.requests().stream().noneMatch(BucketRequest::isRead));
     }
 
     @Test

@@ -109,6 +109,15 @@ public final class PageCache extends ForwardingObjectStore {
         loader.pull(objects);
     }
 
+    /** Brings the beginning of an object into the cache, if the bucket delivers it. Blocks. */
+    public void load(String key) {
+        try {
+            readWhole(new CacheChunk(key, 0));
+        } catch (IOException e) {
+            LOG.debug("an object is not loaded in advance: key={}", key, e);
+        }
+    }
+
     /** Removes everything of a timeline that is being deleted. */
     public void forget(TimelineId timeline) {
         loader.cancel(timeline);

@@ -46,6 +46,12 @@ final class TransactionRecords implements WalRecordWalker.Listener {
         /** A checkpoint record, at which a snapshot can end. */
         default void checkpointed() {}
 
+        /** A record of another kind than those which a server writes without any work. */
+        default void changed() {}
+
+        /** A record that removes or shortens files. */
+        default void freedSpace() {}
+
         /** Follows each record of any kind. */
         void passed(Lsn begin, Lsn end);
     }
@@ -73,6 +79,15 @@ final class TransactionRecords implements WalRecordWalker.Listener {
     /** The length of the main data, the time, xinfo and the xid. */
     private static final int SHORTEST_PREPARED = 18;
 
+    private static final int XINFO_HAS_FILES = 1 << 2;
+
+    private static final int RM_STORAGE = 2;
+    private static final int STORAGE_TRUNCATE = 0x20;
+
+    private static final int RM_DATABASE = 4;
+    private static final int DATABASE_DROP = 0x20;
+
+    private static final int RM_STANDBY = 8;
     private static final int RM_LOGICAL_MESSAGE = 21;
 
     private static final int ID_DATA_SHORT = 255;
@@ -131,6 +146,9 @@ final class TransactionRecords implements WalRecordWalker.Listener {
                 case RM_LOGICAL_MESSAGE -> message(header);
                 default -> {}
             }
+            if (freesSpace(header, info)) {
+                events.freedSpace();
+            }
         } catch (RuntimeException e) {
             // Redo decides whether the record is valid. Snapshots must go on without what it says about commits.
             LOG.warn("skipping a WAL record that cannot be decoded: lsn={} reason={}", begin, e.toString());
@@ -138,7 +156,25 @@ final class TransactionRecords implements WalRecordWalker.Listener {
         if (manager(header) == RM_XACT) {
             prepared = new PreparedXid(major);
         }
+        if (manager(header) != RM_XLOG && manager(header) != RM_STANDBY) {
+            events.changed();
+        }
         events.passed(begin, end);
+    }
+
+    /** An ordinary abort removes only files that its own transaction has created. */
+    private boolean freesSpace(ByteBuffer header, int info) {
+        return switch (manager(header)) {
+            case RM_STORAGE -> info == STORAGE_TRUNCATE;
+            case RM_DATABASE -> info == DATABASE_DROP;
+            case RM_XACT -> (info == (XACT_COMMIT | XACT_HAS_INFO) || endsPrepared(info)) && listsFiles(header);
+            default -> false;
+        };
+    }
+
+    private boolean listsFiles(ByteBuffer header) {
+        ByteBuffer data = mainData(header);
+        return (data.getInt(data.position() + Long.BYTES) & XINFO_HAS_FILES) != 0;
     }
 
     private void server(int info) {

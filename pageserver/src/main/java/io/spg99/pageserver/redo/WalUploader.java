@@ -9,6 +9,7 @@ import io.spg99.postgres.wal.TimelineId;
 import io.spg99.postgres.wal.WalHistory;
 import io.spg99.snapshot.Manifest;
 import io.spg99.snapshot.SnapshotStore;
+import io.spg99.storage.history.WalContents;
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.replication.ReplicationException;
 import io.spg99.storage.safekeeper.ArchiveWriter;
@@ -21,6 +22,7 @@ import io.spg99.storage.safekeeper.WalFetch;
 import io.spg99.storage.safekeeper.WalSource;
 import io.spg99.storage.safekeeper.WalSupplier;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
@@ -79,8 +81,45 @@ public final class WalUploader {
      * @param end two Safekeepers have the WAL up to here; it may be inside a record
      */
     public void archive(TimelineBase base, WalHistory history, Lsn end, List<WalSource> sources) throws IOException {
+        archive(base, history, end, sources, supplier(base, history, sources));
+    }
+
+    /**
+     * Archives the WAL up to {@code end}, and returns its part after {@code from}, which it fetches only once.
+     *
+     * @return empty if that part is too long, or cannot be read
+     */
+    public Optional<byte[]> archiveAndRead(
+            TimelineBase base, WalHistory history, Lsn from, Lsn end, List<WalSource> sources) throws IOException {
+        WalSupplier remote = supplier(base, history, sources);
+        Optional<byte[]> read = read(remote, from, end);
+        WalSupplier local = read.map(bytes -> WalSupplier.of(from, bytes)).orElse(remote);
+        archive(base, history, end, sources, (at, to, sink) -> (at.isBefore(from) ? remote : local).read(at, to, sink));
+        return read;
+    }
+
+    private static Optional<byte[]> read(WalSupplier wal, Lsn from, Lsn end) throws IOException {
+        if (!from.isBefore(end) || end.minus(from) > WalContents.MOST_BYTES) {
+            return Optional.empty();
+        }
+        ByteBuffer bytes = ByteBuffer.allocate((int) end.minus(from));
+        try {
+            wal.read(from, end, (at, part) -> bytes.put(part));
+            return Optional.of(bytes.array());
+        } catch (ReplicationException | MissingWalException | DamagedWalException e) {
+            // The archive may need less of it, and reports the failure otherwise.
+            return Optional.empty();
+        }
+    }
+
+    private WalSupplier supplier(TimelineBase base, WalHistory history, List<WalSource> sources) {
         WalArchive archive = archiveOf(base);
-        WalSupplier wal = (from, to, sink) -> archive.fetch(fetch(base.timeline()), sources, history, from, to, sink);
+        return (from, to, sink) -> archive.fetch(fetch(base.timeline()), sources, history, from, to, sink);
+    }
+
+    private void archive(TimelineBase base, WalHistory history, Lsn end, List<WalSource> sources, WalSupplier wal)
+            throws IOException {
+        WalArchive archive = archiveOf(base);
         timeline(base).last = Optional.of(new Call(history, end, sources));
         try {
             archive(base, history, base.start(), end, wal);

@@ -144,7 +144,7 @@ public final class HistoryService {
         return switch (command) {
             case HistoryServiceCommand.Archive archive ->
                 run(
-                        key("archive", archive.base().timeline(), archive.end()),
+                        key("archive", archive.base().timeline(), archive.end(), archive.examineFrom()),
                         archivers,
                         requesterOf(archive.base()),
                         () -> archive(archive));
@@ -234,8 +234,12 @@ public final class HistoryService {
     }
 
     private HistoryAnswer archive(HistoryServiceCommand.Archive archive) throws IOException {
+        if (archive.examineFrom().isPresent()) {
+            return new HistoryAnswer.Archived(work.archiveAndExamine(
+                    archive.base(), archive.history(), archive.examineFrom().get(), archive.end(), archive.sources()));
+        }
         work.archive(archive.base(), archive.history(), archive.end(), archive.sources());
-        return new HistoryAnswer.Archived();
+        return new HistoryAnswer.Archived(Optional.empty());
     }
 
     private HistoryAnswer seal(SealRequest request) throws IOException {

@@ -9,6 +9,7 @@ import io.spg99.storage.history.Inspection;
 import io.spg99.storage.history.Retained;
 import io.spg99.storage.history.SealRequest;
 import io.spg99.storage.history.Sealed;
+import io.spg99.storage.history.WalContents;
 import io.spg99.storage.integrity.IntegrityReport;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WalSource;
@@ -27,6 +28,13 @@ public interface HistoryWork {
 
     /** See {@code WalUploader.archive}. */
     void archive(TimelineBase base, WalHistory history, Lsn end, List<WalSource> sources) throws IOException;
+
+    /** Also describes the WAL after {@code from}, with which a generation has ended. Empty means unknown. */
+    default Optional<WalContents> archiveAndExamine(
+            TimelineBase base, WalHistory history, Lsn from, Lsn end, List<WalSource> sources) throws IOException {
+        archive(base, history, end, sources);
+        return Optional.empty();
+    }
 
     /** See {@link Sealer#seal}. */
     Sealed seal(SealRequest request) throws IOException;

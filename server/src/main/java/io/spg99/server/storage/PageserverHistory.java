@@ -3,7 +3,9 @@ package io.spg99.server.storage;
 import io.spg99.base.time.ClusterClock;
 import io.spg99.control.operation.NodeBuilds;
 import io.spg99.pageserver.SnapshotForSeal;
+import io.spg99.pageserver.cache.PageCache;
 import io.spg99.pageserver.commit.CommitReader;
+import io.spg99.pageserver.commit.WalExaminer;
 import io.spg99.pageserver.redo.RedoWorker;
 import io.spg99.pageserver.redo.WalUploader;
 import io.spg99.pageserver.seal.HistoryWork;
@@ -14,6 +16,7 @@ import io.spg99.postgres.wal.Lsn;
 import io.spg99.postgres.wal.WalHistory;
 import io.spg99.server.scrub.PageserverInspections;
 import io.spg99.server.system.TimelineDeletion;
+import io.spg99.snapshot.pages.PageKeys;
 import io.spg99.snapshot.retention.HistoryCollector;
 import io.spg99.snapshot.retention.Pins;
 import io.spg99.storage.history.Commits;
@@ -22,6 +25,7 @@ import io.spg99.storage.history.Retained;
 import io.spg99.storage.history.SealRefusedException;
 import io.spg99.storage.history.SealRequest;
 import io.spg99.storage.history.Sealed;
+import io.spg99.storage.history.WalContents;
 import io.spg99.storage.integrity.IntegrityReport;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WalSource;
@@ -44,12 +48,24 @@ record PageserverHistory(
         CommitReader reader,
         RedoWorker redo,
         PageserverInspections inspections,
-        PostgresBuilds installed)
+        PostgresBuilds installed,
+        Optional<PageCache> cache)
         implements HistoryWork {
 
     @Override
     public void archive(TimelineBase base, WalHistory history, Lsn end, List<WalSource> sources) throws IOException {
         uploader.archive(base, history, end, sources);
+    }
+
+    @Override
+    public Optional<WalContents> archiveAndExamine(
+            TimelineBase base, WalHistory history, Lsn from, Lsn end, List<WalSource> sources) throws IOException {
+        Optional<WalContents> contents = uploader.archiveAndRead(base, history, from, end, sources)
+                .flatMap(wal -> WalExaminer.examine(base, history, from, wal));
+        // No snapshot may follow to do this, and the next wake must not wait for the bucket.
+        int generation = history.upTo(end).last().generation();
+        cache.ifPresent(pages -> pages.load(PageKeys.shutdownState(base.timeline(), generation, end)));
+        return contents;
     }
 
     /** A seal ends when its timeline is deleted, which is how an operation that was cancelled stops its work. */

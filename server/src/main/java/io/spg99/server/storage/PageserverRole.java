@@ -157,7 +157,8 @@ public final class PageserverRole {
                         new CommitReader(objects),
                         worker,
                         inspections,
-                        storage.builds())),
+                        storage.builds(),
+                        cache)),
                 "history",
                 OnFailure.RESTART);
         node.spawn(

@@ -1,6 +1,7 @@
 package io.spg99.simulation.world;
 
 import io.spg99.postgres.wal.Lsn;
+import io.spg99.postgres.wal.WalHistory;
 import io.spg99.snapshot.Layer;
 import io.spg99.snapshot.Manifest;
 import io.spg99.snapshot.SnapshotFile;
@@ -10,6 +11,7 @@ import io.spg99.snapshot.retention.HistoryChecker.Window;
 import io.spg99.snapshot.retention.RuleViolation;
 import io.spg99.storage.history.SealRequest;
 import io.spg99.storage.history.Sealed;
+import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WalArchive;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -45,6 +47,7 @@ final class HistoryRules {
     void checkKept(SimTimeline timeline) throws IOException {
         require(checker.complete(timeline.id()));
         require(checker.branchable(new Window(timeline.base(), timeline.windowBegin())));
+        checkRecoverable(timeline);
     }
 
     /** H1: the archive has all WAL from a reader's position to the newest snapshot. */
@@ -56,6 +59,27 @@ final class HistoryRules {
                         && archive.end(timeline.base()).end().isBefore(SnapshotStore.endOf(names.getLast())))) {
             throw new Violation(
                     "H1", "the WAL from " + from + " on is gone, which " + reader + " holds: " + timeline.id());
+        }
+    }
+
+    /** H1: a recovery from the bucket alone reaches every archived commit, however old the newest snapshot is. */
+    private void checkRecoverable(SimTimeline timeline) throws IOException {
+        TimelineBase base = timeline.base();
+        Lsn from = new SnapshotStore(bucket, timeline.id())
+                .newest()
+                .map(Manifest::walStart)
+                .orElse(base.start());
+        if (!timeline.archived.isAfter(Lsn.max(from, base.end()))) {
+            return;
+        }
+        WalArchive archive = new WalArchive(bucket, timeline.id(), SimTimeline.SEGMENT, 1);
+        WalHistory lineage = archive.lineage(archive.end(base).history(), from, timeline.archived);
+        ByteBuffer stored = ByteBuffer.allocate((int) timeline.archived.minus(from));
+        ByteBuffer written = ByteBuffer.allocate(stored.capacity());
+        archive.read(base, lineage, from, timeline.archived, (at, bytes) -> stored.put(bytes));
+        timeline.wal().read(from, timeline.archived, (at, bytes) -> written.put(bytes));
+        if (!stored.flip().equals(written.flip())) {
+            throw new Violation("H1", "the archive has other WAL after the newest snapshot: " + timeline.id());
         }
     }
 

@@ -117,13 +117,26 @@ public final class HistorySimulation {
         }
         runAll();
         quiet = true;
-        // A Pageserver repeats a snapshot until it succeeds. Without any manifest, no layer is ever deleted.
-        databases().forEach(timeline -> directlyAfter(0, () -> snapshot(timeline)));
         long quietEnd = scheduler.now() + QUIET.toMillis() * SimScheduler.MILLI;
-        databases().forEach(timeline -> scheduler.at(null, trustedAt, () -> collectWhenDue(timeline, quietEnd)));
+        databases().forEach(timeline -> fallAsleep(timeline, quietEnd));
         directlyAfter(trustedAt, () -> any(pageservers).sweep());
         directlyAfter(quietEnd - scheduler.now(), this::checkAtRest);
         runAll();
+    }
+
+    /**
+     * The last snapshot may wait for hours, during which collections go on. A Pageserver repeats it until it succeeds:
+     * without any manifest, no layer is ever deleted.
+     */
+    private void fallAsleep(SimTimeline timeline, long quietEnd) {
+        long wait = scheduler.chance(0.5) ? scheduler.between(0, 360 * MINUTE) : 0;
+        directlyAfter(0, () -> redo.archiveAll(timeline));
+        if (wait > trustedAt) {
+            long snapshotAt = scheduler.now() + wait;
+            scheduler.at(null, trustedAt, () -> collectWhenDue(timeline, snapshotAt));
+        }
+        directlyAfter(wait, () -> snapshot(timeline));
+        scheduler.at(null, Math.max(wait, trustedAt), () -> collectWhenDue(timeline, quietEnd));
     }
 
     private List<SimTimeline> databases() {
@@ -147,8 +160,10 @@ public final class HistorySimulation {
             return;
         }
         SimTimeline timeline = any(databases());
-        if (choice < 38) {
+        if (choice < 28) {
             write(timeline);
+        } else if (choice < 38) {
+            wakeBriefly(timeline, scheduler.random().nextInt(1, scheduler.chance(0.1) ? 32 : 6));
         } else if (choice < 62) {
             tasks.start("collect", () -> collect(timeline), succeeded -> {});
         } else if (choice < 68) {
@@ -171,15 +186,34 @@ public final class HistorySimulation {
         }
     }
 
-    /** Commits, and lets one or both Pageservers make a snapshot. The clock of a commit may be a minute wrong. */
+    /** Lets generations follow each other that commit once, and whose WAL is archived without a snapshot. */
+    private void wakeBriefly(SimTimeline timeline, int generations) {
+        if (generations == 0 || timeline.former || timeline.deleted) {
+            return;
+        }
+        coverage.count(HistoryVisited.SNAPSHOTS_DELAYED);
+        timeline.restartWriter();
+        commit(timeline, 0);
+        tasks.start(
+                "archive",
+                () -> redo.archiveAll(timeline),
+                succeeded ->
+                        scheduler.at(null, scheduler.between(0, MINUTE), () -> wakeBriefly(timeline, generations - 1)));
+    }
+
+    /** The clock of a commit may be a minute wrong. Most writes change few pages, so that snapshots share layers. */
+    private void commit(SimTimeline timeline, int page) {
+        long id = ++commits * SimTimeline.PAGES + (scheduler.now() + page) % SimTimeline.PAGES;
+        timeline.commit(new SimTimeline.Commit(id, clock.instant().plusMillis(scheduler.between(-60_000, 60_000))));
+    }
+
+    /** Commits, and lets one or both Pageservers make a snapshot. */
     private void write(SimTimeline timeline) {
         if (scheduler.chance(0.2)) {
             timeline.restartWriter();
         }
         for (int i = timeline.former ? 0 : scheduler.random().nextInt(1, 20); i > 0; i--) {
-            // Most writes change few pages, so that snapshots share layers.
-            long id = ++commits * SimTimeline.PAGES + (scheduler.now() + i % 2) % SimTimeline.PAGES;
-            timeline.commit(new SimTimeline.Commit(id, clock.instant().plusMillis(scheduler.between(-60_000, 60_000))));
+            commit(timeline, i % 2);
         }
         for (int i = scheduler.chance(0.15) ? 2 : 1; i > 0; i--) {
             tasks.start("redo", () -> snapshot(timeline), succeeded -> {});
@@ -194,6 +228,10 @@ public final class HistorySimulation {
         coverage.count(HistoryVisited.COLLECTIONS);
         Instant keepFrom = clock.instant().minus(timeline.retention);
         timeline.keptFrom = SimTimeline.later(timeline.keptFrom, keepFrom);
+        if (timeline.snapshotAt.filter(keepFrom::isAfter).isPresent()
+                && timeline.lastCommitAt(timeline.end()).isAfter(keepFrom.plusSeconds(60))) {
+            coverage.count(HistoryVisited.COLLECTIONS_WITH_ONLY_WAL_IN_THE_WINDOW);
+        }
         return any(pageservers).collect(timeline.base(), keepFrom).again();
     }
 
@@ -222,6 +260,9 @@ public final class HistorySimulation {
             try {
                 rules.read(newest.get());
                 coverage.count(HistoryVisited.HELD_SNAPSHOTS_READ);
+                if (timeline.hasGenerationsBetween(newest.get().end(), timeline.end())) {
+                    coverage.count(HistoryVisited.HOLDS_ACROSS_UNREPLAYED_GENERATIONS);
+                }
             } catch (FileNotFoundException e) {
                 if (!timeline.deleted && timeline.generation() == generation) {
                     throw new Violation("H1", "a held snapshot lacks a layer: " + e.getMessage(), e);
@@ -344,6 +385,8 @@ public final class HistorySimulation {
         private Origin replay(Optional<Manifest> start, WalArchive.End wal) throws IOException {
             if (start.isEmpty()) {
                 coverage.count(HistoryVisited.SEALS_OVER_THE_BASE_IMAGE);
+            } else if (source.hasGenerationsBetween(start.get().end(), wal.end())) {
+                coverage.count(HistoryVisited.SEALS_OVER_UNREPLAYED_GENERATIONS);
             }
             try {
                 return redo.seal(request, start, wal);

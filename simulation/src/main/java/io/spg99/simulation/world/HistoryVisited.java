@@ -10,7 +10,9 @@ public enum HistoryVisited {
     SNAPSHOTS_PUBLISHED,
     /** Another Pageserver was faster, or the timeline was deleted. */
     SNAPSHOTS_FAILED,
+    SNAPSHOTS_DELAYED,
     HELD_SNAPSHOTS_READ,
+    HOLDS_ACROSS_UNREPLAYED_GENERATIONS,
     REPLICA_READS_OF_REPLACED_SNAPSHOTS,
     REPLICA_HOLDS_REFUSED,
     REPLICA_HOLDS_LOST,
@@ -19,6 +21,8 @@ public enum HistoryVisited {
     SLOT_READS_BEFORE_THE_OLDEST_SNAPSHOT,
     COLLECTIONS,
     COLLECTIONS_OF_SLEEPING_DATABASES,
+    /** The newest snapshot is older than the window, and only the archive has the commits after it. */
+    COLLECTIONS_WITH_ONLY_WAL_IN_THE_WINDOW,
     MANIFESTS_DELETED,
     LAYERS_DELETED,
     WAL_SEGMENTS_DELETED,
@@ -32,6 +36,7 @@ public enum HistoryVisited {
     SEALS_OF_RESTORE_POINTS,
     RESTORE_POINTS_READ_BEYOND_THE_WINDOW,
     SEALS_OVER_THE_BASE_IMAGE,
+    SEALS_OVER_UNREPLAYED_GENERATIONS,
     SEALS_WITH_TWO_ATTEMPTS,
     SEALS_REFUSED,
     SEALS_ABANDONED,

@@ -59,6 +59,7 @@ record SimRedo(SimBucket bucket, SimScheduler scheduler, SimTasks tasks, Clock c
                         ArchiveWriter.Listener.NONE,
                         CHUNKING)
                 .store(lineage, timeline.base().start(), end, timeline.wal());
+        timeline.archived = Lsn.max(timeline.archived, end);
         return end;
     }
 
@@ -82,6 +83,7 @@ record SimRedo(SimBucket bucket, SimScheduler scheduler, SimTasks tasks, Clock c
         boolean published = store.publish(made, before);
         if (published) {
             timeline.horizon = Lsn.max(timeline.horizon, made.walStart());
+            timeline.snapshotAt = Optional.of(clock.instant());
         }
         return published;
     }

@@ -59,6 +59,12 @@ final class SimTimeline {
     boolean deleted;
     boolean hasReader;
 
+    /** When the newest snapshot was made. */
+    Optional<Instant> snapshotAt = Optional.empty();
+
+    /** An upload of the WAL up to here has ended. */
+    Lsn archived = Lsn.ZERO;
+
     /** The Safekeepers would have cut the lineage before this position. */
     Lsn horizon = Lsn.ZERO;
 
@@ -91,6 +97,15 @@ final class SimTimeline {
 
     int generation() {
         return history.last().generation();
+    }
+
+    /** Returns true if several generations have begun from a snapshot's end on, and before a later position. */
+    boolean hasGenerationsBetween(Lsn snapshot, Lsn end) {
+        return history.terms().stream()
+                        .filter(term ->
+                                !term.begin().isBefore(snapshot) && term.begin().isBefore(end))
+                        .count()
+                > 2;
     }
 
     void restartWriter() {

@@ -18,8 +18,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Finds a timeline's newest snapshot in few round trips. All methods block.
  *
- * <p>A start object belongs to the snapshot at the clean shutdown of its generation. No newer snapshot can exist
- * until another generation has started. The next start therefore needs one object, and no listing.
+ * <p>A start object belongs to the snapshot at the clean shutdown of its generation. The Database actor
+ * knows whether a newer snapshot can exist. A start therefore usually needs one object, and no listing.
  *
  * @param beside runs a request in parallel with the caller's, without a queue
  */
@@ -33,7 +33,7 @@ public record Basebackups(ObjectStore objects, Executor beside) {
     /**
      * Takes one round trip after a clean shutdown whose snapshot is made, and otherwise two.
      *
-     * @param previous the last generation that was started before the caller's
+     * @param previous no snapshot has WAL of a later generation than this one
      */
     public Basebackup find(TimelineId timeline, int previous) throws IOException {
         SnapshotStore store = new SnapshotStore(objects, timeline);

@@ -1,5 +1,6 @@
 package io.spg99.snapshot.pages;
 
+import io.spg99.postgres.wal.Lsn;
 import io.spg99.postgres.wal.TimelineId;
 import java.util.regex.Pattern;
 
@@ -30,6 +31,11 @@ public final class PageKeys {
     /** Returns the prefix of a timeline's shutdown states, each of which has the name of its snapshot. */
     public static String shutdownStates(TimelineId timeline) {
         return "timelines/" + timeline + "/estate/";
+    }
+
+    /** Returns the key of the shutdown state that a generation leaves if its WAL ends at {@code end}. */
+    public static String shutdownState(TimelineId timeline, int generation, Lsn end) {
+        return shutdownStates(timeline) + "%016X-%08X".formatted(end.value(), generation);
     }
 
     public static String prewarmLists(TimelineId timeline) {

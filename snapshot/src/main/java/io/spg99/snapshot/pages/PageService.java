@@ -20,7 +20,7 @@ public interface PageService {
     /**
      * Returns what a generation needs to start from the timeline's newest snapshot.
      *
-     * @param previous the last generation that was started before the caller's
+     * @param previous no snapshot has WAL of a later generation than this one
      */
     Basebackup basebackup(TimelineId timeline, int previous) throws IOException;
 

@@ -30,7 +30,7 @@ public interface PageSource {
     /**
      * Finds the newest snapshot. Blocks.
      *
-     * @param previous the last generation that was started before the caller's
+     * @param previous no snapshot has WAL of a later generation than this one
      */
     Start start(TimelineId timeline, int previous, IndexCache indexes) throws IOException;
 

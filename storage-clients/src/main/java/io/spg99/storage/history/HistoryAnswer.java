@@ -27,7 +27,8 @@ public sealed interface HistoryAnswer extends StorageMessage {
         }
     }
 
-    record Archived() implements HistoryAnswer {}
+    /** @param contents of the WAL that was to be examined; empty if they are not known */
+    record Archived(Optional<WalContents> contents) implements HistoryAnswer {}
 
     /** The final answer to a request for a seal. */
     sealed interface OfSeal extends HistoryAnswer {}

@@ -75,11 +75,11 @@ public final class HistoryClient implements TimelineHistories {
 
     @Override
     public CompletionStage<HistoryAnswer.Archived> archive(
-            TimelineBase base, WalHistory history, Lsn end, List<WalSource> sources) {
+            TimelineBase base, WalHistory history, Lsn end, List<WalSource> sources, Optional<Lsn> examineFrom) {
         return ask(
                 base.timeline(),
                 HistoryAnswer.Archived.class,
-                replyTo -> new HistoryServiceCommand.Archive(base, history, end, sources, replyTo));
+                replyTo -> new HistoryServiceCommand.Archive(base, history, end, sources, examineFrom, replyTo));
     }
 
     @Override

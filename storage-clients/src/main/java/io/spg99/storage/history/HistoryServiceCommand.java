@@ -22,9 +22,15 @@ public sealed interface HistoryServiceCommand extends StorageMessage {
      * Answered with {@link HistoryAnswer.Archived}.
      *
      * @param end two Safekeepers have the WAL up to here
+     * @param examineFrom the end of a record, after which the answer is to describe the WAL
      */
     record Archive(
-            TimelineBase base, WalHistory history, Lsn end, List<WalSource> sources, ActorRef<HistoryAnswer> replyTo)
+            TimelineBase base,
+            WalHistory history,
+            Lsn end,
+            List<WalSource> sources,
+            Optional<Lsn> examineFrom,
+            ActorRef<HistoryAnswer> replyTo)
             implements HistoryServiceCommand {
         public Archive {
             sources = List.copyOf(sources);

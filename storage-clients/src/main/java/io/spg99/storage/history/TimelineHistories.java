@@ -19,7 +19,7 @@ public interface TimelineHistories {
     boolean isReachable();
 
     CompletionStage<HistoryAnswer.Archived> archive(
-            TimelineBase base, WalHistory history, Lsn end, List<WalSource> sources);
+            TimelineBase base, WalHistory history, Lsn end, List<WalSource> sources, Optional<Lsn> examineFrom);
 
     CompletionStage<HistoryAnswer.OfSeal> seal(SealRequest request);
 

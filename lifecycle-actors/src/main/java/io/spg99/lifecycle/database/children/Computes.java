@@ -8,6 +8,8 @@ import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.InternalMessage.FromGeneration;
 import io.spg99.lifecycle.database.InternalMessage.GenerationTerminated;
 import io.spg99.lifecycle.database.context.DatabaseContext;
+import io.spg99.lifecycle.database.event.Measures;
+import io.spg99.lifecycle.database.event.SnapshotWait;
 import io.spg99.lifecycle.database.message.DatabaseTimer;
 import io.spg99.lifecycle.model.Base;
 import io.spg99.lifecycle.model.DatabaseSpec;
@@ -282,7 +284,7 @@ public final class Computes {
                 role == Role.WRITER ? OptionalInt.empty() : OptionalInt.of(database.generation()),
                 failures,
                 wantedSince,
-                database.lastWriting(),
+                generationOfNewestSnapshot(database),
                 spec.tenant(),
                 spec.tunables().readers().logicalReplication(),
                 writeLimits(spec.tunables().limits()),
@@ -293,6 +295,19 @@ public final class Computes {
         // Safekeepers and Pageservers know only the timeline. This line tells an operator whose it is.
         actor.log().info("generation={} starts on timeline={}", generation, spec.timelineId());
         return spawn(generation, actor.services().generation().apply(start, events), Optional.of(start.libraries()));
+    }
+
+    /** While all WAL after the newest snapshot waits, no Pageserver makes a newer one. So the start needs no listing. */
+    private static int generationOfNewestSnapshot(Existing database) {
+        Measures known = database.measures();
+        boolean hasNoLaterWal = database.isAsleep()
+                && known.archive()
+                        .filter(archive -> archive.generation() == database.generation())
+                        .isPresent();
+        return known.waitOfArchive()
+                .filter(wait -> hasNoLaterWal && wait.waits())
+                .map(SnapshotWait::generation)
+                .orElseGet(database::lastWriting);
     }
 
     private Child spawn(int generation, Behavior<GenerationCommand> behavior, Optional<List<String>> libraries) {

@@ -29,9 +29,11 @@ public record Measures(
         Optional<Trim> trim,
         Optional<List<SlotReport.Slot>> slots,
         Optional<List<String>> subscriptions,
-        Optional<Backdating> backdating) {
+        Optional<Backdating> backdating,
+        Optional<SnapshotWait> snapshotWait) {
 
     public static final Measures NONE = new Measures(
+            Optional.empty(),
             Optional.empty(),
             Optional.empty(),
             Optional.empty(),
@@ -86,7 +88,8 @@ public record Measures(
                 trim.or(before::trim),
                 slots.or(before::slots),
                 subscriptions.or(before::subscriptions),
-                backdating.or(before::backdating));
+                backdating.or(before::backdating),
+                snapshotWait.or(before::snapshotWait));
     }
 
     /** Returns the earliest time that the WAL can show for a commit that was made at {@code start} or later. */
@@ -97,13 +100,49 @@ public record Measures(
                 .orElse(start);
     }
 
+    /** Returns the wait of the WAL after the newest snapshot. An earlier release may have made that snapshot. */
+    public Optional<SnapshotWait> currentWait() {
+        return snapshotWait.filter(wait -> snapshotEnd.equals(Optional.of(wait.snapshot())));
+    }
+
+    /** Returns that wait if it concerns all archived WAL after the newest snapshot, and there is some. */
+    public Optional<SnapshotWait> waitOfArchive() {
+        return currentWait()
+                .filter(wait -> wait.end().isAfter(wait.snapshot()))
+                .filter(wait -> archive.map(Archive::end).equals(Optional.of(wait.end())));
+    }
+
+    public Measures with(SnapshotWait changed) {
+        return new Measures(
+                walEnd,
+                snapshotEnd,
+                storedBytes,
+                live,
+                archive,
+                trim,
+                slots,
+                subscriptions,
+                backdating,
+                Optional.of(changed));
+    }
+
     public Measures withBackdating(Optional<Backdating> note) {
-        return new Measures(walEnd, snapshotEnd, storedBytes, live, archive, trim, slots, subscriptions, note);
+        return new Measures(
+                walEnd, snapshotEnd, storedBytes, live, archive, trim, slots, subscriptions, note, snapshotWait);
     }
 
     public Measures withWalEnd(Lsn end) {
         return new Measures(
-                Optional.of(end), snapshotEnd, storedBytes, live, archive, trim, slots, subscriptions, backdating);
+                Optional.of(end),
+                snapshotEnd,
+                storedBytes,
+                live,
+                archive,
+                trim,
+                slots,
+                subscriptions,
+                backdating,
+                snapshotWait);
     }
 
     /** A second Pageserver may report a snapshot late, after the first has reported a newer one. */
@@ -117,12 +156,22 @@ public record Measures(
                 trim,
                 slots,
                 subscriptions,
-                backdating);
+                backdating,
+                snapshotWait);
     }
 
     public Measures withStoredBytes(long bytes) {
         return new Measures(
-                walEnd, snapshotEnd, Optional.of(bytes), live, archive, trim, slots, subscriptions, backdating);
+                walEnd,
+                snapshotEnd,
+                Optional.of(bytes),
+                live,
+                archive,
+                trim,
+                slots,
+                subscriptions,
+                backdating,
+                snapshotWait);
     }
 
     public Measures withSlots(List<SlotReport.Slot> changed) {
@@ -135,7 +184,8 @@ public record Measures(
                 trim,
                 Optional.of(List.copyOf(changed)),
                 subscriptions,
-                backdating);
+                backdating,
+                snapshotWait);
     }
 
     public Measures withSubscriptions(List<String> names) {
@@ -148,7 +198,8 @@ public record Measures(
                 trim,
                 slots,
                 Optional.of(List.copyOf(names)),
-                backdating);
+                backdating,
+                snapshotWait);
     }
 
     public Measures with(Live changed) {
@@ -161,12 +212,22 @@ public record Measures(
                 trim,
                 slots,
                 subscriptions,
-                backdating);
+                backdating,
+                snapshotWait);
     }
 
     public Measures with(Archive changed) {
         return new Measures(
-                walEnd, snapshotEnd, storedBytes, live, Optional.of(changed), trim, slots, subscriptions, backdating);
+                walEnd,
+                snapshotEnd,
+                storedBytes,
+                live,
+                Optional.of(changed),
+                trim,
+                slots,
+                subscriptions,
+                backdating,
+                snapshotWait);
     }
 
     public Measures with(Trim changed) {
@@ -179,6 +240,7 @@ public record Measures(
                 Optional.of(changed),
                 slots,
                 subscriptions,
-                backdating);
+                backdating,
+                snapshotWait);
     }
 }

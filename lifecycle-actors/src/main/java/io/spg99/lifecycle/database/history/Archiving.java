@@ -421,8 +421,9 @@ public final class Archiving {
         next = Optional.empty();
         actor.timers().cancel(DatabaseTimer.ARCHIVE);
         QuorumEvent.Advanced wal = upload.wal();
+        Optional<Lsn> examineFrom = storage.unexaminedFrom(wal.end()).filter(from -> upload.promised() > 0);
         CompletionStage<HistoryAnswer.Archived> request =
-                actor.histories().archive(upload.base(), wal.history(), wal.end(), wal.sources());
+                actor.histories().archive(upload.base(), wal.history(), wal.end(), wal.sources(), examineFrom);
         lastRequest = request;
         actor.pipe(() -> request, outcome -> new HistoryEvent.Archived(upload, outcome));
     }
@@ -451,6 +452,9 @@ public final class Archiving {
         Measures.Archive archive = new Measures.Archive(
                 upload.wal().end(), completeAt, last ? upload.wal().generation() : 0, upload.promised());
         storage.onArchived(database, archive, upload.seenAt());
+        if (last && archived.outcome() instanceof Outcome.Ok<HistoryAnswer.Archived> ok) {
+            storage.onExamined(database, upload.wal(), ok.value().contents());
+        }
         answer(database, caller -> caller.number() <= upload.callers(), true);
         if (finishing) {
             uploadOrLeave(database);

@@ -101,6 +101,10 @@ public final class HistoryEventHandler {
         if (deletion.isPresent()) {
             return deletion.get();
         }
+        Optional<DatabaseStep.Go> snapshot = restoration.storage().proceed(database);
+        if (snapshot.isPresent()) {
+            return snapshot.get();
+        }
         expiry.proceed(database, trials.runningTimeline(), schedule.holdsHistory(database));
         // This comes second, so that it finds every point for which the expiry has set no timer.
         Optional<DatabaseStep.Go> ofPoints = points.proceed(database).or(() -> schedule.proceed(database));

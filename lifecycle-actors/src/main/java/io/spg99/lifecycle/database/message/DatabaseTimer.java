@@ -26,6 +26,8 @@ public enum DatabaseTimer {
     PASSIVATE,
     /** The timeline may have moved to another Pageserver, which must then learn where the WAL ends. */
     CHECK_PAGESERVER,
+    /** WAL has waited long enough for its snapshot. */
+    SNAPSHOT_DUE,
     RESPAWN_POOLS,
     RESPAWN_QUORUM,
     /** The catalog must now be told what was held back, even if the next change has not come. */

@@ -169,11 +169,7 @@ public record ComputeEventHandler(
         return switch (database.lifecycle()) {
             case BOOTING -> roomWait.onEnded(database).orElseGet(() -> failover.onEndedWhileBooting(database, ended));
             case READY -> failover.onEndedWhileReady(database, ended);
-            case STOPPING ->
-                DatabaseStep.go(
-                        "the writer has stopped",
-                        state -> stopping.onStopped(),
-                        stopping.generationEnded(database, true, ended.reason()));
+            case STOPPING -> stopping.onWriterStopped(database, ended);
             case DELETING -> DatabaseStep.act(() -> removal.resume(database));
             case ABSENT, CREATING, STOPPED, ERROR, DELETED -> actor.ignoreStale(ended);
         };

@@ -68,7 +68,7 @@ public record StorageEventHandler(
     /** While a writer waits for the next snapshot, the Pageserver repeats its newest one each second. */
     private DatabaseStep.Go onSnapshot(Existing database, PageserverReply.Snapshot snapshot) {
         Measures before = storage.known(database);
-        storage.onSnapshot(snapshot);
+        storage.onSnapshot(database, snapshot);
         boolean repeated = database.lifecycle() == Lifecycle.READY
                 && before.equals(storage.known(database))
                 && before.snapshotEnd().equals(database.measures().snapshotEnd());
@@ -80,7 +80,7 @@ public record StorageEventHandler(
                 || advanced.generation() < database.timelines().firstGeneration()) {
             return actor.ignoreStale(advanced);
         }
-        storage.onAdvanced(advanced);
+        storage.onAdvanced(database, advanced);
         boolean hasNewNote = storage.noteBackdating(database);
         archiving.onAdvanced(database, advanced);
         handoff.onAdvanced(database, advanced);

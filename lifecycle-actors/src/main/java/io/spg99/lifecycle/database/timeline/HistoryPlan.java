@@ -6,6 +6,7 @@ import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.Timelines;
 import io.spg99.lifecycle.database.event.Backdating;
 import io.spg99.lifecycle.database.event.Measures;
+import io.spg99.lifecycle.database.event.SnapshotWait;
 import io.spg99.lifecycle.model.Base;
 import io.spg99.lifecycle.model.RestorePoint;
 import io.spg99.lifecycle.setting.Protection;
@@ -35,6 +36,8 @@ public record HistoryPlan(Existing database, Measures known) {
 
     private static final Duration SHORTEST_TRIM_INTERVAL = Duration.ofSeconds(2);
     private static final Duration LONGEST_TRIM_INTERVAL = Duration.ofHours(1);
+
+    private static final Duration LONGEST_SNAPSHOT_WAIT = Duration.ofHours(6);
 
     public Duration retention() {
         return database.spec().tunables().retention().history();
@@ -94,6 +97,15 @@ public record HistoryPlan(Existing database, Measures known) {
 
     public Lsn snapshotEnd() {
         return known.snapshotEnd().orElse(Lsn.ZERO);
+    }
+
+    /** Returns when changes that wait for a snapshot get it: well before the rows that they replace leave the window. */
+    Optional<Instant> snapshotDueAt() {
+        return known.currentWait()
+                .filter(wait -> wait.waits() && !database.isHidden())
+                .flatMap(SnapshotWait::changedAt)
+                .map(changed ->
+                        changed.plus(Collections.min(List.of(retention().dividedBy(2), LONGEST_SNAPSHOT_WAIT))));
     }
 
     /** Returns when history before the window is to be deleted; empty if there will be none without a new snapshot. */
@@ -158,7 +170,7 @@ public record HistoryPlan(Existing database, Measures known) {
                 .min(Comparator.naturalOrder());
     }
 
-    /** Returns the first time at which something expires, or a restore point is to be made. */
+    /** Returns the first time at which something expires, or a snapshot or a restore point is to be made. */
     public Optional<Instant> nextExpiry() {
         Optional<Instant> seal = database.timelines().unsealedPoint().map(RestorePoint::createdAt);
         DeletionTime time = DeletionTime.BY_DATE;
@@ -167,6 +179,7 @@ public record HistoryPlan(Existing database, Measures known) {
                         deletionDueAt(time),
                         formerDueAt(DeletionTime.BY_DATE, UnaryOperator.identity()),
                         trimDueAt(),
+                        snapshotDueAt(),
                         firstPointExpiry(time),
                         seal,
                         scheduled)

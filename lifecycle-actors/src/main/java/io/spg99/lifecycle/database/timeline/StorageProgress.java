@@ -6,17 +6,23 @@ import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.compute.slot.SlotReport;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.HistoryServices;
+import io.spg99.lifecycle.database.InternalMessage;
 import io.spg99.lifecycle.database.InternalMessage.FromPageserver;
 import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.database.children.Computes;
 import io.spg99.lifecycle.database.children.QuorumChild;
 import io.spg99.lifecycle.database.context.DatabaseContext;
+import io.spg99.lifecycle.database.context.DatabaseStep;
 import io.spg99.lifecycle.database.event.Backdating;
+import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineMeasured;
 import io.spg99.lifecycle.database.event.Measures;
+import io.spg99.lifecycle.database.event.SnapshotWait;
 import io.spg99.lifecycle.database.message.DatabaseTimer;
+import io.spg99.lifecycle.database.message.HistoryEvent;
 import io.spg99.lifecycle.model.Base;
 import io.spg99.postgres.wal.Lsn;
 import io.spg99.postgres.wal.WalHistory;
+import io.spg99.storage.history.WalContents;
 import io.spg99.storage.pageserver.PageserverCommand;
 import io.spg99.storage.pageserver.PageserverReply;
 import io.spg99.storage.quorum.QuorumCommand;
@@ -24,8 +30,10 @@ import io.spg99.storage.quorum.QuorumEvent;
 import io.spg99.storage.safekeeper.WalSource;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
@@ -46,12 +54,17 @@ public final class StorageProgress {
     /** A Pageserver waits no longer than this for a long gap to fill. */
     private static final Duration PLAN_LIMIT = Duration.ofSeconds(30);
 
+    /** The clock may be changed while a timer runs. */
+    private static final Duration LONGEST_TIMER = Duration.ofHours(1);
+
     private record PlannedGap(long bytes, Instant until) {}
 
     private final DatabaseContext actor;
     private final Computes computes;
     private final QuorumChild quorum;
     private final ActorRef<PageserverReply> pageserverReplies;
+
+    private final SnapshotDelay delay;
 
     private Measures measures = Measures.NONE;
 
@@ -76,12 +89,124 @@ public final class StorageProgress {
         this.computes = computes;
         this.quorum = quorum;
         this.pageserverReplies = actor.context().messageAdapter(PageserverReply.class, FromPageserver::new);
+        HistoryServices history = actor.services().historyServices();
+        this.delay = new SnapshotDelay(
+                history.routineCommits().isPresent() ? 0 : history.lags().walForSnapshot());
     }
 
-    public void onAdvanced(QuorumEvent.Advanced advanced) {
+    public void onAdvanced(Existing database, QuorumEvent.Advanced advanced) {
         onWalEnd(advanced.end());
         lastAdvance = Optional.of(advanced);
+        delay.onReport(known(database), advanced, database.made().timeline().segmentSize(), actor.now());
+        snapshotDueAt(database).ifPresent(this::startTimer);
     }
+
+    // ---- WAL that waits for its snapshot ------------------------------------------------------------------------
+
+    public void onFallingAsleep(Existing database) {
+        delay.onFallingAsleep(database.generation());
+    }
+
+    public void onStoppedCleanly(Existing database) {
+        delay.onStoppedCleanly(database.generation());
+    }
+
+    /** The request also concerns a database that sleeps already. A writer that runs gets the snapshot at its end. */
+    public void onStopRequested(Existing database) {
+        delay.onFallingAsleep(0);
+        if (database.lifecycle() != Lifecycle.READY) {
+            hurrySnapshot(database);
+        }
+    }
+
+    /** Makes the snapshot of ended generations due, if it waits. */
+    public void hurrySnapshot(Existing database) {
+        if (delay.hurry(known(database))) {
+            proceedLater();
+        }
+    }
+
+    private void proceedLater() {
+        actor.tellSelf(new InternalMessage.FromHistory(HistoryEvent.Proceed.INSTANCE));
+    }
+
+    /** Returns from where the last upload of a generation must examine the WAL, if that is to wait. */
+    public Optional<Lsn> unexaminedFrom(Lsn end) {
+        return delay.unexaminedFrom(end);
+    }
+
+    /** The last upload of a generation has ended. */
+    public void onExamined(Existing database, QuorumEvent.Advanced wal, Optional<WalContents> contents) {
+        if (delay.unexaminedFrom(wal.end()).isEmpty()) {
+            return;
+        }
+        Optional<SnapshotWait> wait = delay.onExamined(known(database), wal, contents, actor.now());
+        if (wait.isPresent()) {
+            measures = measures.with(wait.get());
+        } else {
+            endWait(database);
+            askForSnapshot(database);
+        }
+    }
+
+    /**
+     * Ends the wait if it is due, and otherwise sets the timer. A sleeping database persists the end first, because a
+     * wake relies on the journal to know that no newer snapshot exists.
+     */
+    public Optional<DatabaseStep.Go> proceed(Existing database) {
+        Optional<Instant> due = snapshotDueAt(database);
+        if (due.filter(time -> !time.isAfter(actor.now())).isEmpty()) {
+            due.ifPresent(this::startTimer);
+            return Optional.empty();
+        }
+        endWait(database);
+        if (!database.isAsleep()) {
+            askForSnapshot(database);
+            return Optional.empty();
+        }
+        TimelineMeasured measured = new TimelineMeasured(known(database), Optional.empty(), actor.now());
+        return Optional.of(DatabaseStep.go("a snapshot is due", this::askForSnapshot, measured));
+    }
+
+    private Optional<Instant> snapshotDueAt(Existing database) {
+        Measures known = known(database);
+        Instant now = actor.now();
+        boolean wasSetBack = known.currentWait()
+                .flatMap(SnapshotWait::changedAt)
+                .filter(changed -> ClusterClock.isAhead(changed, now))
+                .isPresent();
+        Optional<Instant> ofChanges =
+                new HistoryPlan(database, known).snapshotDueAt().map(due -> wasSetBack ? now : due);
+        return Stream.concat(ofChanges.stream(), delay.dueAt(now).stream())
+                .filter(due -> database.lifecycle() != Lifecycle.CREATING)
+                .min(Comparator.naturalOrder());
+    }
+
+    private void startTimer(Instant due) {
+        long millis = Duration.between(actor.now(), due).toMillis() + 1;
+        actor.timers()
+                .start(DatabaseTimer.SNAPSHOT_DUE, Duration.ofMillis(Math.clamp(millis, 1, LONGEST_TIMER.toMillis())));
+    }
+
+    private void endWait(Existing database) {
+        delay.end(lastAdvance);
+        known(database)
+                .currentWait()
+                .filter(SnapshotWait::waits)
+                .ifPresent(wait -> measures = measures.with(wait.ended(actor.now())));
+    }
+
+    /** A Pageserver takes a running writer's report for a request only when it is repeated. */
+    private void askForSnapshot(Existing database) {
+        if (awaitsSnapshot(database)) {
+            tellPageserver(database);
+            if (!lastAdvance.orElseThrow().over()) {
+                tellPageserver(database);
+            }
+        }
+    }
+
+    // ---- what the quorum, the archive and the Pageserver report -------------------------------------------------
 
     /**
      * Notes if this machine's clock, by which the writer dates its commits, is behind. The WAL cannot show that. Returns
@@ -113,7 +238,7 @@ public final class StorageProgress {
         boolean reported = lastAdvance
                 .filter(last -> last.over() && last.end().equals(wal.end()))
                 .isPresent();
-        onAdvanced(wal);
+        onAdvanced(database, wal);
         if (!reported && (awaitsSnapshot(database) || needsNoSnapshot(database, wal))) {
             tellPageserver(database);
         }
@@ -174,12 +299,16 @@ public final class StorageProgress {
     public void forget() {
         measures = Measures.NONE;
         lastAdvance = Optional.empty();
+        delay.end(lastAdvance);
         told = Optional.empty();
         unarchivedSince = Optional.empty();
         plannedGap = Optional.empty();
     }
 
-    public void onSnapshot(PageserverReply.Snapshot snapshot) {
+    public void onSnapshot(Existing database, PageserverReply.Snapshot snapshot) {
+        if (snapshot.end().isAfter(snapshotEnd(database))) {
+            measures = measures.with(SnapshotWait.after(snapshot.end(), actor.now()));
+        }
         measures = measures.withSnapshot(snapshot.end(), snapshot.storedBytes());
         snapshot.liveBytes().ifPresent(own -> measures = measures.with(new Measures.Live(own, snapshot.sharedBytes())));
         quorum.tell(new QuorumCommand.Horizon(snapshot.horizon()));
@@ -224,7 +353,7 @@ public final class StorageProgress {
      * needs a checkpoint for each snapshot that frees WAL, so there is no plan then.
      */
     private Optional<Lsn> plannedCheckpoint(Existing database) {
-        return lastAdvance
+        return delay.passed()
                 .filter(advanced -> !advanced.over() && !advanced.diskLow())
                 .flatMap(advanced -> loadOfWriter(database))
                 .flatMap(GenerationEvent.Load::checkpoint);
@@ -263,7 +392,7 @@ public final class StorageProgress {
                         .snapshotEnd()
                         .filter(snapshot -> snapshot.plus(least).isAfter(advanced.end()))
                         .isPresent();
-        if (!keeps) {
+        if (!keeps && delay.passed().equals(lastAdvance)) {
             tellPageserver(database);
         }
     }
@@ -274,14 +403,20 @@ public final class StorageProgress {
      */
     public void tellPageserver(Existing database) {
         checks = 0;
-        if (lastAdvance.isPresent()) {
-            tell(database, lastAdvance.get(), owner(database));
+        if (delay.passed().equals(lastAdvance) || awaitsSnapshot(database)) {
+            delay.passed().ifPresent(report -> tell(database, report, owner(database)));
         }
     }
 
     /** Repeats the last report, for which a Pageserver of any release makes a snapshot of however little WAL. */
     public void requireSnapshot(Existing database) {
-        if (database.lifecycle() == Lifecycle.READY && awaitsSnapshot(database)) {
+        if (database.lifecycle() != Lifecycle.READY) {
+            return;
+        }
+        if (lastAdvance.filter(last -> !last.over()).isPresent()) {
+            endWait(database);
+        }
+        if (awaitsSnapshot(database)) {
             tellPageserver(database);
         }
     }
@@ -297,7 +432,7 @@ public final class StorageProgress {
         }
         checks++;
         Optional<ActorRef<PageserverCommand>> owner = owner(database);
-        QuorumEvent.Advanced advanced = lastAdvance.orElseThrow();
+        QuorumEvent.Advanced advanced = delay.passed().orElseThrow();
         boolean repeatDue = advanced.over() && Long.bitCount(checks) == 1;
         if (!owner.equals(told) || repeatDue) {
             tell(database, advanced, owner);
@@ -348,22 +483,29 @@ public final class StorageProgress {
     public boolean awaitsSnapshot(Existing database) {
         Lsn snapshotEnd = known(database).snapshotEnd().orElse(Lsn.ZERO);
         return database.lifecycle() != Lifecycle.DELETING
-                && lastAdvance
+                && delay.passed()
                         .filter(advanced -> advanced.end().isAfter(snapshotEnd) && !needsNoSnapshot(database, advanced))
                         .isPresent();
     }
 
     /**
      * Returns true if the database was stopped and its WAL is archived, but no Pageserver has made the snapshot of its
-     * end yet. This needs only persistent state, so it survives the loss of a machine with the Pageserver and the actor.
+     * end yet, although that does not wait. This needs only persistent state, so it survives the loss of a machine with
+     * the Pageserver and the actor.
      */
     public boolean lacksLastSnapshot(Existing database) {
         Measures known = known(database);
-        Instant lastUsed = database.lastUsed().orElse(database.timelineSince());
-        return database.lifecycle() == Lifecycle.STOPPED
+        Optional<SnapshotWait> wait = known.waitOfArchive();
+        Optional<Instant> wantedSince = wait.isPresent()
+                ? wait.get().endedAt()
+                : Optional.of(database.lastUsed().orElse(database.timelineSince()))
+                        .filter(used -> database.lifecycle() == Lifecycle.STOPPED
+                                && database.lastError().isEmpty());
+        return database.isAsleep()
                 && !database.isHidden()
-                && database.lastError().isEmpty()
-                && actor.now().isBefore(lastUsed.plus(LAST_SNAPSHOT_LIMIT))
+                && wantedSince
+                        .filter(since -> actor.now().isBefore(since.plus(LAST_SNAPSHOT_LIMIT)))
+                        .isPresent()
                 && known.archive()
                         .filter(archive -> archive.generation() == database.generation())
                         .filter(archive ->

@@ -2,6 +2,7 @@ package io.spg99.lifecycle.database.writer;
 
 import io.spg99.base.time.ClusterClock;
 import io.spg99.compute.generation.GenerationCommand;
+import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.gateway.lease.LeaseEvent;
 import io.spg99.gateway.login.PoolMode;
 import io.spg99.gateway.pool.PoolsCommand;
@@ -113,6 +114,7 @@ public final class Stopping {
         StopCause cause = StopCause.REQUESTED;
         demand.suspendSubscriptions();
         actor.discardDirectories(database.generation());
+        storage.onStopRequested(database);
         return switch (database.lifecycle()) {
             case READY ->
                 status.acceptAfter(
@@ -233,6 +235,7 @@ public final class Stopping {
         if (leaving || !isUnneeded(database, frozen.generation()) || (used && !frozen.drained())) {
             return actor.ignoreStale(frozen);
         }
+        storage.onFallingAsleep(database);
         DatabaseStep.Go stop = stopWriter(database, StopCause.IDLE);
         return new DatabaseStep.Go(frozen.reason(), stop.events(), stop.then());
     }
@@ -501,6 +504,14 @@ public final class Stopping {
     /** Returns true if clients wait for another writer after a stop with this cause. */
     private static boolean clientsWait(StopCause cause) {
         return cause == StopCause.MOVING || cause == StopCause.RESTORE;
+    }
+
+    public DatabaseStep.Go onWriterStopped(Existing database, GenerationEvent.Ended ended) {
+        if (ended.orderly()) {
+            storage.onStoppedCleanly(database);
+        }
+        return DatabaseStep.go(
+                "the writer has stopped", state -> onStopped(), generationEnded(database, true, ended.reason()));
     }
 
     /** Makes the event for the end of the current generation. It also persists the last use and the measures. */

@@ -73,6 +73,8 @@ final class Turnover {
     private void purgeOldest() {
         Database oldest = living.removeFirst();
         dev.api().awaitDatabase("demo", oldest.name(), WaitLimits.HANG, Turnover::isAsleep);
+        // The snapshot after a short wake waits until somebody asks for a stop.
+        dev.api().stop("demo", oldest.name());
         dev.api().awaitSnapshot("demo", oldest.name(), WaitLimits.HANG);
         ApiClient.Answer deleted = dev.api().delete(DATABASES + "/" + oldest.name() + "?force=true&purge=true");
         assertEquals(202, deleted.status(), deleted::toString);

@@ -39,7 +39,7 @@ enum SmallestForm {
             branch to a row, ms # # # # #
             restore to a row, ms # # # # #"""),
     STORM(Subject.WAKES, "storm --databases 2 --servers 1 --rounds 1 --warm", """
-            all wakes, with those of the fill: 4 warm, 2 cold
+            all wakes, with those of the fill: 4 warm, # cold
             round 1 # # # # 0 # # # # # #
             ratio of wakes to starts of stock servers #"""),
     CYCLE(Subject.WAKES, "cycle --data empty --databases 1 --rounds 1 --warm-up 0 --copies 1", """

@@ -149,6 +149,7 @@ public final class GenerationCleanup {
     /** Removes the processes and files that an earlier run of the program left in the run directory. */
     void removeEarlierRun() throws IOException {
         trash.resume();
+        removeEarlierKept();
         for (Path database : directories(run.root())) {
             if (database.equals(run.tls()) || database.equals(run.trash())) {
                 continue;
@@ -160,6 +161,16 @@ public final class GenerationCleanup {
                 trash.add(directory, images::remove);
             }
             deleteIfEmpty(database);
+        }
+    }
+
+    /** There can be thousands, and none has a process. A search for each would delay the node's start for a long time. */
+    private void removeEarlierKept() throws IOException {
+        if (Files.isDirectory(run.kept())) {
+            for (Path directory : directories(run.kept())) {
+                images.release(directory);
+            }
+            trash.add(run.kept(), FileTree::delete);
         }
     }
 

@@ -72,9 +72,13 @@ public final class RunDirectory {
         return root.resolve(SPARE_DIRECTORY);
     }
 
+    Path kept() {
+        return root.resolve(".kept");
+    }
+
     /** Returns a path that no directory has had. */
     Path newKept(GenerationSpec spec) {
-        return root.resolve(".kept").resolve(fileName(spec.databaseId()) + "-" + UUID.randomUUID());
+        return kept().resolve(fileName(spec.databaseId()) + "-" + UUID.randomUUID());
     }
 
     Path trash() {

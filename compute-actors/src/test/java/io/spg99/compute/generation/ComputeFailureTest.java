@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.spg99.base.file.FileTree;
 import io.spg99.base.socket.PortRange;
 import io.spg99.compute.server.ComputeNode;
 import io.spg99.compute.spec.ComputeSettings;
@@ -385,6 +386,33 @@ class ComputeFailureTest {
         assertFalse(ProcessHandle.of(pid).map(ProcessHandle::isAlive).orElse(false));
         assertFalse(generation.ended().orderly());
         assertNothingLeft(database, 2);
+    }
+
+    @Test
+    void givenKeptDirectoriesOfAnEarlierRun_whenSweeping_thenTheyGoWithoutASearchForProcesses() throws Exception {
+        TestDatabase database = new TestDatabase(KIT);
+        ComputeNode node = database.node();
+        Path kept = database.run.resolve(".kept");
+        int directories = 200;
+        for (int i = 0; i < directories; i++) {
+            Files.createDirectories(kept.resolve("db-" + i).resolve("base"));
+        }
+        long before = readCallsOfThisThread();
+
+        node.sweep();
+
+        // A search reads at least one file for each process of the machine.
+        long reads = readCallsOfThisThread() - before;
+        assertTrue(reads < 3L * directories, "reads=" + reads);
+        assertFalse(Files.exists(kept));
+        await().until(() -> FileTree.children(database.run.resolve(".trash")).isEmpty());
+    }
+
+    private static long readCallsOfThisThread() throws IOException {
+        return Files.readAllLines(Path.of("/proc/thread-self/io")).stream()
+                .filter(line -> line.startsWith("syscr: "))
+                .mapToLong(line -> Long.parseLong(line.substring("syscr: ".length())))
+                .sum();
     }
 
     @Test

@@ -13,6 +13,7 @@ import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
@@ -40,6 +41,9 @@ public final class KeptDirectoryExchange {
     /** More repetitions at once could fill the queue of messages to a node. */
     private static final int MOST_REPEATED = 500;
 
+    /** A node that has just started learns of the other nodes within this time. */
+    private static final Duration DISCOVERY = Duration.ofMinutes(1);
+
     public sealed interface Message {}
 
     /** The sender keeps the directory of this generation. No answer. */
@@ -57,6 +61,10 @@ public final class KeptDirectoryExchange {
     private record Listed(Receptionist.Listing listing) implements Message {}
 
     private enum Tick implements Message {
+        INSTANCE
+    }
+
+    private enum DiscoveryEnded implements Message {
         INSTANCE
     }
 
@@ -121,6 +129,9 @@ public final class KeptDirectoryExchange {
     /** The requests that each other node has not confirmed, oldest first: a generation for each database ID. */
     private final Map<ActorRef<Message>, SequencedMap<String, Integer>> unconfirmed = new HashMap<>();
 
+    /** The requests since the start, for the nodes that are not known yet. It is empty after {@link #DISCOVERY}. */
+    private Optional<SequencedMap<String, Integer>> early = Optional.of(new LinkedHashMap<>());
+
     private Set<ActorRef<Message>> reachable = Set.of();
 
     /** The other nodes that run generations. */
@@ -150,6 +161,7 @@ public final class KeptDirectoryExchange {
         Behavior<Message> behavior = Behaviors.setup(context -> Behaviors.withTimers(timers -> {
             subscribe(context);
             timers.startTimerWithFixedDelay(Tick.INSTANCE, INTERVAL);
+            timers.startSingleTimer(DiscoveryEnded.INSTANCE, DISCOVERY);
             here.open(new Announcer(context.getSelf()));
             return Behaviors.receiveMessage(
                     new KeptDirectoryExchange(context.getSelf(), here, known, takesDatabases)::onMessage);
@@ -175,13 +187,14 @@ public final class KeptDirectoryExchange {
             case Discarded done -> onDiscarded(done);
             case Listed listed -> onListed(listed.listing());
             case Tick tick -> onTick();
+            case DiscoveryEnded ended -> early = Optional.empty();
         }
         return Behaviors.same();
     }
 
     private void request(String databaseId, int generation) {
         known.forget(databaseId, generation);
-        unconfirmed.values().forEach(open -> {
+        Stream.concat(unconfirmed.values().stream(), early.stream()).forEach(open -> {
             open.merge(databaseId, generation, Math::max);
             if (open.size() > MOST) {
                 open.pollFirstEntry();
@@ -206,7 +219,8 @@ public final class KeptDirectoryExchange {
             Set<ActorRef<Message>> all = others(listing.getAllServiceInstances(KEY));
             reachable = others(listing.getServiceInstances(KEY));
             unconfirmed.keySet().retainAll(all);
-            all.forEach(node -> unconfirmed.putIfAbsent(node, new LinkedHashMap<>()));
+            all.forEach(node -> unconfirmed.computeIfAbsent(
+                    node, any -> early.map(LinkedHashMap::new).orElseGet(LinkedHashMap::new)));
             known.keepOnly(all);
         } else {
             hosts = addresses(listing.getAllServiceInstances(GenerationHost.KEY));

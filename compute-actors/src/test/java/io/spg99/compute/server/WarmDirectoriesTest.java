@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.typesafe.config.ConfigFactory;
 import io.spg99.compute.generation.GenerationMessagesTest;
 import io.spg99.compute.image.Estate;
 import io.spg99.compute.image.WarmFiles;
@@ -17,6 +18,7 @@ import io.spg99.postgres.wal.Lsn;
 import io.spg99.postgres.wal.TimelineId;
 import io.spg99.postgres.wal.WalHistory;
 import io.spg99.storage.safekeeper.TimelineBase;
+import io.spg99.testrules.IdleActors;
 import io.spg99.testrules.MutableClock;
 import io.spg99.testrules.Waits;
 import java.nio.file.Path;
@@ -27,7 +29,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.apache.pekko.actor.testkit.typed.javadsl.ManualTime;
 import org.junit.jupiter.api.Test;
 
 class WarmDirectoriesTest {
@@ -160,6 +164,58 @@ class WarmDirectoriesTest {
         } finally {
             kit.shutdownTestKit();
         }
+    }
+
+    @Test
+    void givenANodeThatKnowsNoOtherYet_whenItDiscardsADirectory_thenTheRequestReachesThemLater() {
+        ActorTestKit kit = kitWithManualTime();
+        try {
+            WarmDirectories there = table();
+            keep(there, "a", 4, 100);
+            keep(there, "b", 4, 100);
+
+            KeptDirectoryExchange.start(kit::spawn, kept, () -> true).discard("a", 4);
+            IdleActors.await(kit.system().executionContext());
+            KeptDirectoryExchange.start(kit::spawn, there, () -> true);
+            tick(kit);
+
+            assertEquals(List.of("a-4"), deleted);
+        } finally {
+            kit.shutdownTestKit();
+        }
+    }
+
+    @Test
+    void givenKeptFiles_whenTheNodeIsDrained_thenItKeepsNoneUntilItTakesDatabasesAgain() {
+        ActorTestKit kit = kitWithManualTime();
+        try {
+            AtomicBoolean open = new AtomicBoolean();
+            KeptDirectoryExchange.start(kit::spawn, kept, open::get);
+            keep(kept, "a", 4, 100);
+
+            tick(kit);
+            keep(kept, "b", 4, 100);
+            open.set(true);
+            tick(kit);
+            keep(kept, "c", 4, 100);
+
+            assertEquals(List.of("a-4", "b-4"), deleted);
+        } finally {
+            kit.shutdownTestKit();
+        }
+    }
+
+    /** The receptionist shares the actors' dispatcher, so that {@link IdleActors} waits for it too. */
+    private static ActorTestKit kitWithManualTime() {
+        return ActorTestKit.create(
+                ConfigFactory.parseString("pekko.actor.internal-dispatcher = pekko.actor.default-dispatcher")
+                        .withFallback(ManualTime.config()));
+    }
+
+    private static void tick(ActorTestKit kit) {
+        IdleActors.moveTime(
+                kit.system().executionContext(),
+                () -> ManualTime.get(kit.system()).timePasses(Duration.ofSeconds(5)));
     }
 
     private void assertRefused(GenerationSpec next, Recovery recovery) {

@@ -638,6 +638,7 @@ class DatabaseHistoryTest {
         seal();
         Awaitility.await("the failed write").until(() -> world.catalog.loginFailures.get() == 0);
         assertFalse(world.written().getLast() instanceof TimelineCreated, "the restore waits for the catalog");
+        assertEquals(List.of(1), world.discarded, "no node keeps the rows from before the reset");
         world.restart();
         QuorumCommand.Create create = world.expectQuorum(QuorumCommand.Create.class);
 

@@ -292,6 +292,7 @@ class DeletionsTest {
                 hidden.history().purgeAt());
         undelete(hidden);
         assertEquals(Optional.empty(), world.accepted().history().expiresAt());
+        assertEquals(List.of(hidden.generation()), world.discarded);
     }
 
     @ParameterizedTest

@@ -188,6 +188,10 @@ public final class World {
     final List<Integer> probed = new CopyOnWriteArrayList<>();
 
     final AtomicBoolean hasSmallNodes = new AtomicBoolean();
+
+    /** The generations up to which the nodes were told to discard their kept directories. */
+    final List<Integer> discarded = new CopyOnWriteArrayList<>();
+
     final AtomicInteger refusals = new AtomicInteger();
 
     /** Whether other databases of the node wait for their start. */
@@ -277,6 +281,11 @@ public final class World {
                                     io.spg99.compute.spec.ServerProfile profile,
                                     long atLeast) {
                                 return hasRoomElsewhere.get();
+                            }
+
+                            @Override
+                            public void discardDirectories(String databaseId, int generation) {
+                                discarded.add(generation);
                             }
 
                             @Override

@@ -2,8 +2,10 @@ package io.spg99.pageserver;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.compute.server.WarmDirectories;
 import io.spg99.snapshot.SnapshotStore;
 import io.spg99.snapshot.retention.SnapshotRetention;
@@ -15,7 +17,6 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -123,9 +124,12 @@ class WarmStartTest {
             timelines.objects.delete(key);
         }
 
-        Optional<Object> failure = timeline.tryToStart(timeline.prepare());
+        GenerationEvent.Ended failure = assertInstanceOf(
+                GenerationEvent.Ended.class,
+                timeline.tryToStart(timeline.prepare()).orElseThrow());
 
-        assertTrue(failure.orElseThrow().toString().contains("does not fit the kept files"), failure::toString);
+        assertTrue(failure.reason().contains("does not fit the kept files"), failure::toString);
+        assertTrue(failure.failedWarm());
         timeline.start();
         assertEquals("2", ask(timeline, "SELECT n FROM t"));
         timeline.kill();

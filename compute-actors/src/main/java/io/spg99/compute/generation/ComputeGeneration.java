@@ -666,6 +666,9 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
 
     private void end(Cause cause) {
         shutdown.begin(cause);
+        if (cause instanceof Cause.Failed && startup.isWarm() && (state == PREPARING || state == STARTING)) {
+            shutdown.onWarmStartFailed();
+        }
         memory.onEnding(cause instanceof Cause.Requested);
         become(ENDING, cause.reason());
         server.closeRoles();

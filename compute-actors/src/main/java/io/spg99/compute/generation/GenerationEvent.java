@@ -1,5 +1,6 @@
 package io.spg99.compute.generation;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.spg99.base.message.MessageBounds;
 import io.spg99.compute.ComputeMessage;
 import io.spg99.compute.job.JobReport;
@@ -274,15 +275,22 @@ public sealed interface GenerationEvent extends ComputeMessage {
      * @param orderly true if the server shut down cleanly on request
      * @param reason  what happened, for {@code last_error} and the log; no secrets
      * @param lacksBuild whether the node lacks the timeline's PostgreSQL build
+     * @param failedWarm whether a start on kept files has failed. Those are gone now, so the next start is cold
      */
-    record Ended(int generation, boolean orderly, String reason, boolean lacksBuild) implements GenerationEvent {
+    record Ended(
+            int generation,
+            boolean orderly,
+            String reason,
+            boolean lacksBuild,
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean failedWarm)
+            implements GenerationEvent {
 
         public Ended {
             reason = MessageBounds.text(reason);
         }
 
         public Ended(int generation, boolean orderly, String reason) {
-            this(generation, orderly, reason, false);
+            this(generation, orderly, reason, false, false);
         }
     }
 }

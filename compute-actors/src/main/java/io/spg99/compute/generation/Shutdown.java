@@ -88,6 +88,7 @@ final class Shutdown {
     private boolean hasSuccessor;
 
     private boolean lacksBuild;
+    private boolean failedWarm;
     private boolean endedSent;
 
     /** When SETTLE began, or when its progress was last reported. */
@@ -116,6 +117,10 @@ final class Shutdown {
 
     void onBuildMissing() {
         lacksBuild = true;
+    }
+
+    void onWarmStartFailed() {
+        failedWarm = true;
     }
 
     /** Whether the owner has asked for the end, and nothing worse has happened since. */
@@ -331,7 +336,7 @@ final class Shutdown {
     private void sendEnded(boolean orderly, boolean changed, String reason) {
         endedSent = true;
         context.log().info("generation ended: orderly={} reason={} changed={}", orderly, reason, changed);
-        context.owner().tell(new GenerationEvent.Ended(spec.generation(), orderly, reason, lacksBuild));
+        context.owner().tell(new GenerationEvent.Ended(spec.generation(), orderly, reason, lacksBuild, failedWarm));
     }
 
     private String reason() {

@@ -253,7 +253,7 @@ public class GenerationMessagesTest {
                                 "SELECT 1",
                                 List.of(0, 11))),
                         Map.of("12.34", true)),
-                new GenerationEvent.Ended(4, false, "failed", true),
+                new GenerationEvent.Ended(4, false, "failed", true, true),
                 new GenerationEvent.Ended(4, true, "stopped on request"));
         assertEquals(
                 new GenerationEvent.HandOverPrepared(4, Optional.empty()),

@@ -544,10 +544,25 @@ class DatabaseTest {
     void givenANodeWithoutTheBuild_whenTheLastAttemptFails_thenClientsAreToldThatCause() {
         world.create();
         world.demand();
-        failFiveTimes(2, generation -> world.say(new GenerationEvent.Ended(generation, false, "step failed", true)));
+        failFiveTimes(
+                2, generation -> world.say(new GenerationEvent.Ended(generation, false, "step failed", true, false)));
         assertEquals(
                 "database \"app\" cannot be started, because the PostgreSQL build bundled is not installed",
                 world.expectPools(PoolsCommand.Refuse.class).answer().message());
+    }
+
+    @Test
+    void givenAStartOnKeptFiles_whenItFails_thenTheNextOneBeginsAtOnceAndNoFailureCounts() {
+        world.create();
+        world.demand();
+        world.prepared(world.expectPrepare(2));
+
+        world.say(new GenerationEvent.Ended(2, false, "step failed", false, true));
+
+        world.expectRelease(2);
+        world.boot(3);
+        assertEquals(0, world.started.getLast().failures());
+        assertTrue(world.written().stream().noneMatch(DatabaseEvent.GenerationFailed.class::isInstance));
     }
 
     private void failFiveTimes(int first) {

@@ -571,6 +571,13 @@ public final class Boot {
         }
     }
 
+    /** Nothing may depend on kept files, so a start that has failed on them is repeated at once, and does not count. */
+    Optional<DatabaseStep.Go> startColdAfter(Existing database, GenerationEvent.Ended ended) {
+        return ended.failedWarm() && !(attempt instanceof BootAttempt.Killing)
+                ? Optional.of(startAgain(database, "the start on kept files has failed: " + ended.reason()))
+                : Optional.empty();
+    }
+
     /**
      * Records that the compute has ended before it was ready.
      *

@@ -60,6 +60,7 @@ public final class Failover {
     /** Tries again after a back-off, unless a stop was waiting for this start or too many attempts have failed. */
     public DatabaseStep.Go onEndedWhileBooting(Existing database, GenerationEvent.Ended ended) {
         return stopping.cancelBootIfDeferred(database)
+                .or(() -> boot.startColdAfter(database, ended))
                 .orElseGet(() -> boot.failed(database, ended.reason(), state -> enterError(state, ended.lacksBuild())));
     }
 

@@ -1,5 +1,6 @@
 package io.spg99.postgres;
 
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -37,6 +38,19 @@ public final class PostgresLog {
             "archiver",
             "autovacuum launcher");
 
+    /** The beginnings of messages that are the same at every wake or sleep, and that explain no failure. */
+    private static final List<String> ROUTINE = List.of(
+            "listening on ",
+            "specified neither ",
+            "entering standby mode",
+            "consistent recovery state reached",
+            "received promote request",
+            "redo is not required",
+            "selected new timeline ID",
+            "archive recovery complete",
+            "standby \"",
+            "aborting any active transactions");
+
     private PostgresLog() {}
 
     /**
@@ -48,8 +62,12 @@ public final class PostgresLog {
     public static Consumer<String> sink(Map<String, String> context) {
         return sink(context, line -> {
             Matcher process = PROCESS.matcher(line);
-            return process.find() && OWN.contains(process.group(1));
+            return process.find() && OWN.contains(process.group(1)) && !isRoutine(line, process.end());
         });
+    }
+
+    private static boolean isRoutine(String line, int message) {
+        return ROUTINE.stream().anyMatch(beginning -> line.startsWith(beginning, message));
     }
 
     /** Returns a sink for a server that no tenant can reach, so none of its messages is lowered to DEBUG. */

@@ -67,6 +67,19 @@ class PostgresLogTest {
     }
 
     @Test
+    void givenATenantsServer_whenItSaysWhatEveryWakeSays_thenOnlyWhatExplainsAFailureIsSeen() {
+        assertEquals(
+                List.of(Level.DEBUG, Level.DEBUG, Level.DEBUG, Level.INFO, Level.INFO),
+                levels(
+                        PostgresLog.sink(Map.of()),
+                        "[12] postmaster 00000 LOG:  listening on IPv4 address \"127.0.0.1\", port 5432",
+                        "[13] startup 00000 LOG:  received promote request",
+                        "[14] walsender 00000 LOG:  standby \"sk1\" is now a candidate for quorum synchronous standby",
+                        "[13] startup 00000 LOG:  invalid record length at 0/1425398: expected at least 24, got 0",
+                        "[12] postmaster 00000 LOG:  shutting down due to startup process failure"));
+    }
+
+    @Test
     void givenThePlatformsServer_whenItSaysAnything_thenItIsSeen() {
         assertEquals(
                 List.of(Level.INFO, Level.INFO, Level.DEBUG),

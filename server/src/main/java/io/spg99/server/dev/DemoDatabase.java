@@ -22,6 +22,13 @@ final class DemoDatabase {
 
     private static final Duration LIMIT = Duration.ofSeconds(60);
     private static final int COMMITS_PER_ROUND = 42;
+
+    /** The database that sleeps by itself during a training. */
+    private static final String SLEEPER = "sleeper";
+
+    /** This limits how much longer the warm wakes make a training. */
+    private static final int ROUNDS_PER_WARM_WAKE = 4;
+
     private static final int CREATED = 201;
     private static final int ACCEPTED = 202;
     private static final int NOT_FOUND = 404;
@@ -65,34 +72,56 @@ final class DemoDatabase {
         }
     }
 
-    /** Commits through the whole chain many times, then stops and wakes a database {@code rounds} times. */
+    /**
+     * Commits through the whole chain many times, then stops and wakes a database {@code rounds} times. A stop on request
+     * makes the next wake a cold one, so another database meanwhile sleeps by itself and wakes warm.
+     */
     static void train(
             String url, String key, Credentials login, String gateway, String tenant, String database, int rounds)
             throws IOException {
-        String jdbcUrl =
-                "jdbc:postgresql://" + gateway + "/" + database + "?sslmode=require&socketTimeout=" + LIMIT.toSeconds();
         try (HttpClient http = HttpClient.newHttpClient()) {
             DemoDatabase demo = new DemoDatabase(http, url, key);
-            String path = "/v2/tenants/" + tenant + "/dbs/" + database;
-            try (Connection connection = DriverManager.getConnection(jdbcUrl, login.pgUser(), login.password());
+            String databases = "/v2/tenants/" + tenant + "/dbs";
+            try (Connection connection = connect(gateway, database, login);
                     PreparedStatement commit = connection.prepareStatement("SELECT pg_current_xact_id()")) {
                 for (int i = 0; i < rounds * COMMITS_PER_ROUND; i++) {
                     commit.execute();
                 }
             }
-            for (int round = 0; round < rounds; round++) {
-                try (Connection connection = DriverManager.getConnection(jdbcUrl, login.pgUser(), login.password());
-                        Statement statement = connection.createStatement()) {
-                    statement.execute("SELECT count(*) FROM pg_class");
+            if (rounds >= ROUNDS_PER_WARM_WAKE) {
+                demo.post(databases, SLEEPER, ",\"idle_timeout\":\"1s\"");
+            }
+            for (int round = 1; round <= rounds; round++) {
+                if (round % ROUNDS_PER_WARM_WAKE == 0 && demo.isStopped(databases + "/" + SLEEPER)) {
+                    wake(gateway, SLEEPER, login);
                 }
-                demo.call("POST", path + "/stop", "", ACCEPTED);
-                while (!demo.call("GET", path, "", OK).path("state").asText().equals("stopped")) {
+                wake(gateway, database, login);
+                demo.call("POST", databases + "/" + database + "/stop", "", ACCEPTED);
+                while (!demo.isStopped(databases + "/" + database)) {
                     LockSupport.parkNanos(Duration.ofMillis(10).toNanos());
                 }
             }
         } catch (SQLException e) {
             throw new IOException("the demo database cannot be used: " + e.getMessage(), e);
         }
+    }
+
+    private static Connection connect(String gateway, String database, Credentials login) throws SQLException {
+        return DriverManager.getConnection(
+                "jdbc:postgresql://" + gateway + "/" + database + "?sslmode=require&socketTimeout=" + LIMIT.toSeconds(),
+                login.pgUser(),
+                login.password());
+    }
+
+    private static void wake(String gateway, String database, Credentials login) throws SQLException {
+        try (Connection connection = connect(gateway, database, login);
+                Statement statement = connection.createStatement()) {
+            statement.execute("SELECT count(*) FROM pg_class");
+        }
+    }
+
+    private boolean isStopped(String path) throws IOException {
+        return call("GET", path, "", OK).path("state").asText().equals("stopped");
     }
 
     private void post(String path, String name, String moreFields) throws IOException {

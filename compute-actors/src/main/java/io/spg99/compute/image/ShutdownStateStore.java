@@ -22,7 +22,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
 import org.apache.commons.compress.archivers.tar.TarArchiveInputStream;
 import org.apache.commons.compress.archivers.tar.TarArchiveOutputStream;
@@ -131,10 +130,6 @@ record ShutdownStateStore(ObjectStore objects, TimelineId timeline) {
         return size;
     }
 
-    private static boolean is(Pattern kind, Path pgdata, Path file) {
-        return kind.matcher(pgdata.relativize(file).toString()).matches();
-    }
-
     /** Returns when the directory's files were taken from a snapshot. */
     static FileTime laidAt(Path pgdata) throws IOException {
         return Files.getLastModifiedTime(pgdata.resolve(FIRST_FILE));
@@ -147,37 +142,46 @@ record ShutdownStateStore(ObjectStore objects, TimelineId timeline) {
 
     /** Gives the relation cache files of a stopped server the names under which they survive its next start. */
     static void setRelationCacheAside(Path pgdata) throws IOException {
-        List<Path> directories = new ArrayList<>(List.of(pgdata.resolve("global")));
-        if (Files.isDirectory(pgdata.resolve("base"), LinkOption.NOFOLLOW_LINKS)) {
-            directories.addAll(FileTree.children(pgdata.resolve("base")));
-        }
-        for (Path directory : directories) {
+        for (Path directory : relationDirectories(pgdata)) {
             Path file = directory.resolve(RELATION_CACHE_NAME);
-            if (Files.isDirectory(directory, LinkOption.NOFOLLOW_LINKS) && Files.exists(file)) {
+            if (Files.exists(file)) {
                 Files.move(file, directory.resolve(RELATION_CACHE_NAME + LEFT), StandardCopyOption.ATOMIC_MOVE);
             }
         }
     }
 
-    /** Returns the relation cache files, and then the free space maps that were written since {@link #laidAt}. */
+    /** Follows no links, because the server can make them. */
+    private static List<Path> relationDirectories(Path pgdata) throws IOException {
+        List<Path> directories = new ArrayList<>();
+        if (Files.isDirectory(pgdata.resolve("base"), LinkOption.NOFOLLOW_LINKS)) {
+            directories.addAll(FileTree.children(pgdata.resolve("base")));
+        }
+        directories.add(pgdata.resolve("global"));
+        directories.removeIf(directory -> !Files.isDirectory(directory, LinkOption.NOFOLLOW_LINKS));
+        return directories;
+    }
+
+    /**
+     * Returns the relation cache files, and then the free space maps that were written since {@link #laidAt}. It goes by
+     * the names, because a walk would read the attributes of every table's files.
+     */
     private static List<Path> changed(Path pgdata, ReadThroughCaches caches) throws IOException {
         FileTime since = laidAt(pgdata);
-        try (Stream<Path> base = Files.walk(pgdata.resolve("base"));
-                Stream<Path> global = Files.walk(pgdata.resolve("global"))) {
-            List<Path> files = Stream.concat(base, global).toList();
-            List<Path> found = new ArrayList<>();
-            for (Path file : files) {
-                if (is(RELATION_CACHE, pgdata, file)) {
+        List<Path> found = new ArrayList<>();
+        List<Path> maps = new ArrayList<>();
+        for (Path directory : relationDirectories(pgdata)) {
+            String above = pgdata.relativize(directory) + "/";
+            for (Path file : FileTree.children(directory)) {
+                String name = above + file.getFileName();
+                if (RELATION_CACHE.matcher(name).matches()) {
                     found.add(file);
+                } else if (FREE_SPACE_MAP.matcher(name).matches() && isChanged(pgdata, file, since, caches)) {
+                    maps.add(file);
                 }
             }
-            for (Path file : files) {
-                if (is(FREE_SPACE_MAP, pgdata, file) && isChanged(pgdata, file, since, caches)) {
-                    found.add(file);
-                }
-            }
-            return found;
         }
+        found.addAll(maps);
+        return found;
     }
 
     /**

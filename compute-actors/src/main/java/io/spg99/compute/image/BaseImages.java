@@ -243,7 +243,12 @@ public final class BaseImages implements StartFiles {
 
     /** Makes {@code directory}, which must not exist, a {@link ThinImage}. Blocks. */
     public void layOutThin(String image, Path directory) throws IOException {
-        load(image).thin().layOut(directory, user);
+        layOutThinWithout(name -> false, image, directory);
+    }
+
+    /** @param omitted tests a path relative to {@code directory} */
+    void layOutThinWithout(Predicate<String> omitted, String image, Path directory) throws IOException {
+        load(image).thin().layOut(directory, omitted, user);
     }
 
     /** Returns what {@link #layOutThin} writes. */

@@ -69,6 +69,12 @@ public final class SnapshotFiles implements StartFiles {
     }
 
     @Override
+    public void layOutForWarmFiles(String image, Path directory) throws IOException {
+        images.layOutThinWithout(WarmFiles::replaces, image, directory);
+        caches.layOut(directory);
+    }
+
+    @Override
     public Map<String, String> environment(Path directory) throws IOException {
         return caches.environment(directory);
     }

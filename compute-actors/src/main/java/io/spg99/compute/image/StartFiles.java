@@ -27,6 +27,11 @@ public interface StartFiles {
      */
     void layOut(String image, Path directory) throws IOException;
 
+    /** Like {@link #layOut}, but may leave out what {@link WarmFiles} are going to replace. Blocks. */
+    default void layOutForWarmFiles(String image, Path directory) throws IOException {
+        layOut(image, directory);
+    }
+
     /** Returns the environment that a server needs in a directory that was laid out. Blocks. */
     Map<String, String> environment(Path directory) throws IOException;
 

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -46,12 +47,16 @@ record ThinImage(List<String> directories, Map<String, byte[]> files, PostgresDi
     }
 
     /** @param directory must not exist */
-    void layOut(Path directory, OsUser user) throws IOException {
+    void layOut(Path directory, Predicate<String> omitted, OsUser user) throws IOException {
         for (String name : directories) {
-            user.createPrivateDirectory(directory.resolve(name));
+            if (!omitted.test(name)) {
+                user.createPrivateDirectory(directory.resolve(name));
+            }
         }
         for (Map.Entry<String, byte[]> file : files.entrySet()) {
-            user.writePrivate(directory.resolve(file.getKey()), file.getValue());
+            if (!omitted.test(file.getKey())) {
+                user.writePrivate(directory.resolve(file.getKey()), file.getValue());
+            }
         }
     }
 

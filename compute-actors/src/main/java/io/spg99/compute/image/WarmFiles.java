@@ -3,6 +3,7 @@ package io.spg99.compute.image;
 import io.spg99.postgres.wal.Lsn;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.FileTime;
@@ -24,6 +25,11 @@ public record WarmFiles(
     private static final List<String> PARTS = List.of(
             "base", "global", "pg_commit_ts", "pg_logical", "pg_multixact", "pg_stat", "pg_twophase", "pg_xact");
 
+    /** @param name a path relative to a data directory */
+    static boolean replaces(String name) {
+        return PARTS.contains(name.split("/", 2)[0]);
+    }
+
     static void moveOut(Path pgdata, Path directory) throws IOException {
         for (String part : PARTS) {
             Files.move(pgdata.resolve(part), directory.resolve(part), StandardCopyOption.ATOMIC_MOVE);
@@ -33,7 +39,10 @@ public record WarmFiles(
     /** Puts the files in the place of those that {@code pgdata} has, and leaves those in {@link #directory}. */
     void moveInto(Path pgdata) throws IOException {
         for (String part : PARTS) {
-            Files.move(pgdata.resolve(part), directory.resolve("unused_" + part), StandardCopyOption.ATOMIC_MOVE);
+            // Only the directory of a spare server has these parts.
+            if (Files.exists(pgdata.resolve(part), LinkOption.NOFOLLOW_LINKS)) {
+                Files.move(pgdata.resolve(part), directory.resolve("unused_" + part), StandardCopyOption.ATOMIC_MOVE);
+            }
             Files.move(directory.resolve(part), pgdata.resolve(part), StandardCopyOption.ATOMIC_MOVE);
         }
     }

@@ -133,7 +133,11 @@ public final class ServerProvisioner implements AutoCloseable {
                 ? spares.take(spec.image(), programs, pgdata)
                 : Optional.empty();
         if (server.isEmpty()) {
-            images.layOut(spec.image(), pgdata);
+            if (kept.isPresent()) {
+                images.layOutForWarmFiles(spec.image(), pgdata);
+            } else {
+                images.layOut(spec.image(), pgdata);
+            }
             configuration.write(pgdata, spec, programs);
         }
         try {

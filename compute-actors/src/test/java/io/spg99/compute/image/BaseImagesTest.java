@@ -8,12 +8,14 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.github.luben.zstd.Zstd;
+import io.spg99.base.file.FileTree;
 import io.spg99.compute.testing.TestPlatform;
 import io.spg99.postgres.PgControl;
 import io.spg99.postgres.PostgresBinaries;
 import io.spg99.postgres.PostgresProcess;
 import io.spg99.postgres.Programs;
 import io.spg99.postgres.WalFiles;
+import io.spg99.postgres.wal.Lsn;
 import io.spg99.postgres.wal.TimelineId;
 import io.spg99.snapshot.codec.CheckedZstd;
 import io.spg99.snapshot.readthrough.RelationFile;
@@ -24,6 +26,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
@@ -278,6 +281,24 @@ class BaseImagesTest {
         assertTrue(expected.keySet()
                 .removeIf(path -> RelationFile.parse(path.toString()).isPresent()));
         assertEquals(expected, content(directory.resolve("thin")));
+    }
+
+    @Test
+    void givenWarmFiles_whenADirectoryIsLaidOutForThem_thenNothingIsWrittenInVain_andTheyCompleteIt() throws Exception {
+        String key = platform.images().ensure();
+        Path directory = platform.directory("lay-out-warm");
+        Path ended = directory.resolve("ended");
+        Path kept = Files.createDirectories(directory.resolve("kept"));
+        Path next = directory.resolve("next");
+        platform.images().layOutThin(key, ended);
+        Map<Path, String> expected = content(ended);
+        WarmFiles.moveOut(ended, kept);
+
+        platform.images().layOutThinWithout(WarmFiles::replaces, key, next);
+        new WarmFiles(kept, 1, Lsn.ZERO, Estate.NONE, Lsn.ZERO, FileTime.fromMillis(0), 0).moveInto(next);
+
+        assertEquals(expected, content(next));
+        assertEquals(List.of(), FileTree.children(kept));
     }
 
     @Test

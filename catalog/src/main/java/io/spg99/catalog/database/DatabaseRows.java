@@ -394,13 +394,13 @@ public final class DatabaseRows {
 
     private static List<StateChange> missingEvents(Connection connection, Projection one) throws SQLException {
         FeedReport feed = one.feed();
-        if (!feed.inDoubt() || feed.changes().isEmpty()) {
-            return feed.changes();
+        if (feed.doubted().isEmpty()) {
+            return feed.fresh();
         }
         String older = "SELECT state FROM catalog.database WHERE id = ? AND sequence < ?";
         return first(connection, older, TEXT, one.view().id(), one.sequence())
                 .map(feed::missingAfter)
-                .orElse(List.of());
+                .orElse(feed.fresh());
     }
 
     /** Removes a deleted database. Repeating it is harmless. */

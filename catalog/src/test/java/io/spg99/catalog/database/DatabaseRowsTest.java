@@ -65,7 +65,7 @@ class DatabaseRowsTest extends CatalogTestBase {
     @Test
     void givenEventsInDoubt_whenTheyAreSentAgain_thenTheFeedHasEachOnce() throws SQLException {
         DatabaseSpec spec = sleeping();
-        FeedReport booting = new FeedReport(wake(spec, false).changes().subList(0, 1), false);
+        FeedReport booting = new FeedReport(List.of(), List.of(change(spec, "stopped", "booting")));
         get(catalog.databases().project(view(spec, "booting"), 2, OperationReport.NONE, booting));
 
         for (int sequence : List.of(3, 3, 4)) {
@@ -99,7 +99,8 @@ class DatabaseRowsTest extends CatalogTestBase {
     }
 
     private static FeedReport wake(DatabaseSpec spec, boolean inDoubt) {
-        return new FeedReport(List.of(change(spec, "stopped", "booting"), change(spec, "booting", "ready")), inDoubt);
+        List<StateChange> steps = List.of(change(spec, "stopped", "booting"), change(spec, "booting", "ready"));
+        return inDoubt ? new FeedReport(steps, List.of()) : new FeedReport(List.of(), steps);
     }
 
     private static StateChange change(DatabaseSpec spec, String from, String to) {

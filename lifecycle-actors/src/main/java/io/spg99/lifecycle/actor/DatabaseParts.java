@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.actor;
 
+import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.capacity.FullNode;
 import io.spg99.lifecycle.database.capacity.RoomWait;
 import io.spg99.lifecycle.database.children.ChildSpawner;
@@ -121,7 +122,16 @@ final class DatabaseParts {
         autoscaling = new Autoscaling(actor, computes, storage, handoff, meter);
         replicas = new ReplicasChild(actor, spawner, computes, quorum, demand, storage);
         status = new DatabaseStatus(
-                actor, requests, pools, quorum, demand, storage, autoscaling, replicas, sequenceNumber);
+                actor,
+                requests,
+                pools,
+                quorum,
+                demand,
+                storage,
+                autoscaling,
+                replicas,
+                sequenceNumber,
+                this::onAccepting);
         projection = new CatalogProjection(actor, demand, storage, status, stateChanges);
         boot = new Boot(actor, requests, computes, pools, quorum, demand, storage, handoff, meter);
         passivation = new Passivation(actor, pools, storage, shard);
@@ -222,5 +232,9 @@ final class DatabaseParts {
 
     private Optional<PoolsChild.StartingWriter> startingWriter() {
         return boot.startingWriter();
+    }
+
+    private void onAccepting(Existing database) {
+        projection.onAccepting(database);
     }
 }

@@ -99,6 +99,32 @@ class CatalogDelayTest {
     }
 
     @Test
+    void givenAWriteThatFails_whenTheDatabaseWakesBeforeItIsRepeated_thenTheFeedGetsItsEventsToo() {
+        beginSleep();
+        world.catalog.failures.set(1);
+        world.ended(2, "stopped");
+        world.expectWritten(DatabaseEvent.GenerationEnded.class);
+        world.awaitIdle();
+
+        world.database.tell(DatabaseFixtures.start(world.replies.getRef()));
+        world.accepted();
+
+        world.expectState("booting");
+        assertEquals(List.of("booting", "ready", "stopping", "stopped", "booting"), feed());
+    }
+
+    /** The API stores the view of such an answer, and a recovered actor would take the feed for complete. */
+    @Test
+    void givenAnEventThatIsHeldBack_whenARequestIsAccepted_thenTheFeedHasItWithoutTheDelay() {
+        beginSleep();
+
+        world.database.tell(new Database.Stop(world.replies.getRef()));
+        world.accepted();
+
+        assertEquals(List.of("booting", "ready", "stopping"), feed());
+    }
+
+    @Test
     void givenMeasuresAfterAStop_whenTheDelayHasPassed_thenTheCatalogGetsThemInOneWrite() {
         sleep();
         int before = world.catalog.views.size();

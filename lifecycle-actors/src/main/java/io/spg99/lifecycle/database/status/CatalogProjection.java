@@ -82,7 +82,7 @@ public final class CatalogProjection {
 
     public void onRecovered(Existing database) {
         operations.onRecovered(database);
-        stateChanges.doubt();
+        stateChanges.onRecovered(database);
         project(database);
     }
 
@@ -167,6 +167,16 @@ public final class CatalogProjection {
         }
     }
 
+    /**
+     * Sends the events that are held back, because the caller of a request stores the view in its answer. After a crash,
+     * that view would hide that the feed lacks them.
+     */
+    public void onAccepting(Existing database) {
+        if (stateChanges.hasUnsent() && actor.timers().isActive(DatabaseTimer.PUBLISH)) {
+            publish(database);
+        }
+    }
+
     /** Sends what has been held back, without waiting for the answer, because the actor stops. */
     public void flush(Existing database) {
         if (writeAgain || actor.timers().isActive(DatabaseTimer.PUBLISH)) {
@@ -211,6 +221,7 @@ public final class CatalogProjection {
         switch (outcome) {
             case Outcome.Ok<Done> ok -> {
                 operations.onReported(report);
+                stateChanges.onWritten();
                 if (writeAgain) {
                     project(database);
                 } else if (database.isHidden()) {
@@ -227,7 +238,6 @@ public final class CatalogProjection {
                                 "cannot write to the catalog, will retry: again_in={} reason={}",
                                 RETRY_AFTER,
                                 failed.reason());
-                stateChanges.doubt();
                 actor.timers().start(DatabaseTimer.PROJECT, RETRY_AFTER);
             }
         }

@@ -35,6 +35,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.apache.pekko.actor.typed.ActorRef;
 
@@ -53,6 +54,7 @@ public final class DatabaseStatus {
     private final Autoscaling autoscaling;
     private final ReplicasChild replicas;
     private final LongSupplier sequenceNumber;
+    private final Consumer<Existing> onAccepting;
     private final OperationTracker operations;
 
     /** The number of client connections, as the pools last reported it. */
@@ -72,7 +74,8 @@ public final class DatabaseStatus {
             StorageProgress storage,
             Autoscaling autoscaling,
             ReplicasChild replicas,
-            LongSupplier sequenceNumber) {
+            LongSupplier sequenceNumber,
+            Consumer<Existing> onAccepting) {
         this.actor = actor;
         this.requests = requests;
         this.pools = pools;
@@ -82,6 +85,7 @@ public final class DatabaseStatus {
         this.autoscaling = autoscaling;
         this.replicas = replicas;
         this.sequenceNumber = sequenceNumber;
+        this.onAccepting = onAccepting;
         this.operations = new OperationTracker(actor);
     }
 
@@ -116,6 +120,7 @@ public final class DatabaseStatus {
     }
 
     public DatabaseReply accepted(Existing database) {
+        onAccepting.accept(database);
         return new DatabaseReply.Accepted(view(database), sequenceNumber(), Optional.empty());
     }
 

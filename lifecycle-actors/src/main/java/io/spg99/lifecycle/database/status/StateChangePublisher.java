@@ -19,6 +19,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.pekko.Done;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -26,7 +27,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Publishes each state change of a database to the log and to the catalog's event feed. The feed receives the changes
  * in order, normally in one transaction with the view. After a crash or a failed write, the stored view therefore shows
- * which steps of a wake or a stop the feed lacks, and the next write adds them. Other changes are not repeated.
+ * which changes of the state the feed lacks, and the next write adds them. Other changes are not repeated.
  */
 public final class StateChangePublisher {
 
@@ -35,6 +36,9 @@ public final class StateChangePublisher {
 
     /** The reason of a change that is published again, because the journal does not keep reasons. */
     private static final String REPORTED_LATE = "reported late, after an interruption";
+
+    /** This bounds the memory while the catalog refuses a view. */
+    private static final int MOST_DOUBTED = 64;
 
     private final String id;
     private final DatabaseCatalog catalog;
@@ -47,8 +51,8 @@ public final class StateChangePublisher {
     /** The write of the last change. The next write waits for it. */
     private CompletionStage<Done> announced = CompletableFuture.completedStage(Done.getInstance());
 
-    /** The feed may lack the last steps of a wake or a stop, although they are not {@link #noted}. */
-    private boolean inDoubt;
+    /** Changes of the state that the feed may lack, because no write with them is known to have succeeded. */
+    private List<StateChange> doubted = List.of();
 
     public StateChangePublisher(String id, DatabaseCatalog catalog, Clock clock, Consumer<String> log) {
         this.id = id;
@@ -156,9 +160,18 @@ public final class StateChangePublisher {
         }
     }
 
-    /** Notes that changes may have been lost, with an earlier actor or in a failed write. */
-    void doubt() {
-        inDoubt = true;
+    /** Notes that the last steps to this state may have been lost with an earlier actor. */
+    void onRecovered(Existing database) {
+        doubted = lastSteps(database);
+    }
+
+    /** The last write of a view has succeeded. */
+    void onWritten() {
+        doubted = List.of();
+    }
+
+    boolean hasUnsent() {
+        return !noted.isEmpty();
     }
 
     /** Runs the write of a view after the earlier writes, and gives it every change that was not sent yet. */
@@ -175,9 +188,11 @@ public final class StateChangePublisher {
         if (database.deletedAt().isPresent()) {
             return FeedReport.NONE;
         }
-        FeedReport report =
-                inDoubt && noted.isEmpty() ? new FeedReport(lastSteps(database), true) : new FeedReport(noted, false);
-        inDoubt = false;
+        FeedReport report = new FeedReport(doubted, noted);
+        List<StateChange> sent = Stream.concat(doubted.stream(), noted.stream())
+                .filter(change -> change.kind().equals("state"))
+                .toList();
+        doubted = sent.subList(Math.max(0, sent.size() - MOST_DOUBTED), sent.size());
         noted.clear();
         return report;
     }

@@ -304,6 +304,36 @@ class SnapshotDelayTest {
     }
 
     @Test
+    void givenAShortRetention_thenChangesDoNotWait_becauseTheGracePeriodWouldEndAfterIt() {
+        Retention brief = new Retention(Duration.ofMinutes(10), Optional.empty());
+        world.database.tell(
+                new Database.Change(Samples.TUNABLES.with(brief), Optional.empty(), world.replies.getRef()));
+        world.accepted();
+        cycle(200, NOTHING);
+        assertWaits();
+
+        cycle(200, CHANGES);
+        makeSnapshot();
+    }
+
+    /** Otherwise the next changes would thin that snapshot, and the dropped table would stay for another retention. */
+    @Test
+    void givenASnapshotThatIsNoMilestone_thenTheFirstWakeOfALaterHourGetsOne_evenWithoutChanges() {
+        cycle(200, Optional.of(new WalContents(true, true)));
+        makeSnapshot();
+        cycle(200, NOTHING);
+        assertWaits();
+
+        world.clockAdvances(Duration.ofHours(1));
+        cycle(200, NOTHING);
+        makeSnapshot();
+
+        world.clockAdvances(Duration.ofHours(1));
+        cycle(200, NOTHING);
+        assertWaits();
+    }
+
+    @Test
     void givenTheFirstChangesOfAnHour_thenTheyGetTheirSnapshot_butWalWithoutChangesWaitsForEver() {
         world.clockAdvances(Duration.ofHours(1));
         cycle(200, NOTHING);

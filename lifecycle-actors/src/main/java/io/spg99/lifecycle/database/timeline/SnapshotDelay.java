@@ -8,7 +8,6 @@ import io.spg99.storage.history.WalContents;
 import io.spg99.storage.quorum.QuorumEvent.Advanced;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.Optional;
 
 /**
@@ -29,6 +28,12 @@ final class SnapshotDelay {
 
     /** A Pageserver leaves the WAL of a running writer without a snapshot for this long too. */
     private static final Duration LONGEST_AWAKE = Duration.ofMinutes(10);
+
+    /**
+     * Changes wait for half of the retention, and the snapshot that they replace stays for a grace period after that.
+     * Both must fit into the retention.
+     */
+    private static final Duration LEAST_RETENTION = Duration.ofMinutes(30);
 
     /**
      * The WAL of generations that have fallen asleep.
@@ -126,11 +131,12 @@ final class SnapshotDelay {
 
     /**
      * Returns the longer wait, or empty if the WAL needs its snapshot now. The first snapshot of each hour decides when
-     * deleted rows leave the bucket, so changes wait only in the hour of the last snapshot.
+     * deleted rows leave the bucket, so the wait goes on in a later hour only if such a snapshot has all changes.
      *
      * @param wal has an {@linkplain #unexaminedFrom unexamined part}
      */
-    Optional<SnapshotWait> onExamined(Measures known, Advanced wal, Optional<WalContents> contents, Instant now) {
+    Optional<SnapshotWait> onExamined(
+            Measures known, Advanced wal, Optional<WalContents> contents, Duration retention, Instant now) {
         Withheld before = withheld.orElseThrow();
         Optional<Instant> changed = contents.filter(WalContents::changes).map(found -> unexaminedSince.orElse(now));
         int generation = wal.history().upTo(before.from()).last().generation();
@@ -142,12 +148,9 @@ final class SnapshotDelay {
                 .filter(wait -> wait.snapshot().equals(before.from()))
                 .filter(wait -> contents.filter(found -> !found.freesSpace()).isPresent())
                 .map(wait -> wait.upTo(wal.end(), generation, changed))
-                .filter(wait ->
-                        wait.changedAt().isEmpty() || hour(wait.snapshotAt()).equals(hour(now)));
-    }
-
-    private static Instant hour(Instant time) {
-        return time.truncatedTo(ChronoUnit.HOURS);
+                .filter(wait -> wait.changedAt().isEmpty() || retention.compareTo(LEAST_RETENTION) >= 0)
+                .filter(wait -> wait.isInHourOfSnapshot(now)
+                        || (wait.firstOfHour() && wait.changedAt().isEmpty()));
     }
 
     /** Returns true if the WAL of ended generations is withheld, which now is due. */

@@ -140,7 +140,8 @@ public final class StorageProgress {
         if (delay.unexaminedFrom(wal.end()).isEmpty()) {
             return;
         }
-        Optional<SnapshotWait> wait = delay.onExamined(known(database), wal, contents, actor.now());
+        Duration retention = database.spec().tunables().retention().history();
+        Optional<SnapshotWait> wait = delay.onExamined(known(database), wal, contents, retention, actor.now());
         if (wait.isPresent()) {
             measures = measures.with(wait.get());
         } else {
@@ -307,7 +308,7 @@ public final class StorageProgress {
 
     public void onSnapshot(Existing database, PageserverReply.Snapshot snapshot) {
         if (snapshot.end().isAfter(snapshotEnd(database))) {
-            measures = measures.with(SnapshotWait.after(snapshot.end(), actor.now()));
+            measures = measures.with(SnapshotWait.after(snapshot.end(), actor.now(), known(database)));
         }
         measures = measures.withSnapshot(snapshot.end(), snapshot.storedBytes());
         snapshot.liveBytes().ifPresent(own -> measures = measures.with(new Measures.Live(own, snapshot.sharedBytes())));

@@ -96,6 +96,32 @@ class DelayedSnapshotIT {
         }
     }
 
+    @Test
+    void givenGenerationsWithoutASnapshot_thenAReplicaAndACopyOfTheBucketHaveTheirCommits() throws Exception {
+        assertEquals(200, dev.api().call("PATCH", APP, "{\"replicas\":1}").status());
+        String snapshot =
+                cycle("INSERT INTO item VALUES (1)").path("snapshot_lsn").asText();
+        cycle("INSERT INTO item VALUES (2)");
+
+        String read = "SELECT (" + ROWS + ") || ' ' || pg_is_in_recovery()";
+        Awaitility.await("a replica")
+                .atMost(WaitLimits.HANG)
+                .until(() -> sql("app.read", read), rows -> rows.equals(rowsAfter(2) + " true"));
+        assertEquals(200, dev.api().call("PATCH", APP, "{\"replicas\":0}").status());
+        assertEquals(
+                snapshot,
+                cycle("INSERT INTO item VALUES (3)").path("snapshot_lsn").asText());
+
+        dev.stop();
+        Path restored = Files.createDirectory(directory.resolve("restored"));
+        BucketRecovery original = new BucketRecovery(dev.data());
+        original.backUpKeys();
+        BucketRecovery.succeed(original.startCopy(restored.resolve("objects"), "--wait", "0"));
+        new BucketRecovery(restored).recover("--yes", "--force");
+        dev = DevProcess.start(restored, SHORT_GRACE);
+        assertEquals(rowsAfter(3), sql("app", ROWS));
+    }
+
     private static String rowsAfter(int cycles) {
         return (cycles + 1) + " " + cycles * (cycles + 1) / 2;
     }

@@ -13,6 +13,7 @@ import io.spg99.harness.DevProcess;
 import io.spg99.harness.FarBucket;
 import io.spg99.harness.LiveTree;
 import io.spg99.harness.client.Metrics;
+import io.spg99.harness.client.WakeKind;
 import io.spg99.testrules.Ci;
 import io.spg99.testrules.Slow;
 import io.spg99.testrules.WaitLimits;
@@ -114,7 +115,7 @@ class FarBucketIT {
     private void startPlatform(boolean pageService) {
         Map<String, String> environment = new HashMap<>(bucket.environment("platform"));
         environment.put("SPG99_COMPUTE_PAGE_SERVICE", String.valueOf(pageService));
-        dev = DevProcess.start(directory.resolve("data"), environment, "--idle-timeout", "never");
+        dev = DevProcess.start(directory.resolve("data"), environment, "--idle-timeout", "1h");
     }
 
     @AfterAll
@@ -166,8 +167,19 @@ class FarBucketIT {
             }
             bucket.awaitQuiet(timeline, QUIET);
         };
-        assertBestWake(
-                shortWakes, RIGHT_ROWS, ROWS, wake -> wake.requests().stream().noneMatch(BucketRequest::isRead));
+        // The node keeps no directory while a transaction is prepared, so each wake replays those generations.
+        execute("BEGIN; SELECT pg_current_xact_id(); PREPARE TRANSACTION 'cold'");
+        try {
+            long warm = WakeKind.WARM.count(dev.api());
+            assertBestWake(
+                    shortWakes,
+                    RIGHT_ROWS,
+                    ROWS,
+                    wake -> wake.requests().stream().noneMatch(BucketRequest::isRead));
+            assertEquals(warm, WakeKind.WARM.count(dev.api()));
+        } finally {
+            execute("ROLLBACK PREPARED 'cold'");
+        }
     }
 
     @Test
@@ -275,6 +287,13 @@ class FarBucketIT {
 
     private Connection connect() throws SQLException {
         return DriverManager.getConnection(dev.jdbcUrl(), dev.user(), dev.password());
+    }
+
+    private void execute(String sql) throws SQLException {
+        try (Connection connection = connect();
+                Statement statement = connection.createStatement()) {
+            statement.execute(sql);
+        }
     }
 
     private int number(String query) throws SQLException {

@@ -102,8 +102,11 @@ public final class OverdueMaintenance {
                 ResultSet ages = statement.executeQuery(AGES);
                 PreparedStatement overdue = connection.prepareStatement(OVERDUE)) {
             ages.next();
-            overdue.setLong(1, ages.getLong(1));
-            overdue.setLong(2, ages.getLong(2));
+            // The query compares with both ages twice.
+            for (int first : List.of(1, 3)) {
+                overdue.setLong(first, ages.getLong(1));
+                overdue.setLong(first + 1, ages.getLong(2));
+            }
             try (ResultSet tables = overdue.executeQuery()) {
                 return new Plan(commands(tables, ages.getBoolean(3)), ages.getBoolean(4));
             }

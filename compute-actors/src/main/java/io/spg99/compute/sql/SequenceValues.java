@@ -46,7 +46,7 @@ record SequenceValues(Connection connection, Path pgdata) {
             FROM pg_class
             WHERE relkind = 'S' AND relpersistence = 'p' AND oid > ?::oid
                 AND oid NOT IN (
-                    SELECT relation FROM pg_locks
+                    SELECT relation FROM pg_lock_status()
                     WHERE pid IS NULL AND relation IS NOT NULL AND mode NOT IN ('AccessShareLock', 'RowExclusiveLock'))
             ORDER BY oid LIMIT ?""";
 

@@ -12,9 +12,15 @@ WITH tables AS (
             FROM pg_options_to_table(coalesce(c.reloptions, main.reloptions))) AS options
     FROM pg_class c LEFT JOIN pg_class main ON main.reltoastrelid = c.oid AND main.reloptions IS NOT NULL
     WHERE c.relkind IN ('r', 'm', 't') AND c.relpersistence <> 't'
+        -- The formulas are costly, and no threshold is negative. So they skip a table without changes, unless its age
+        -- or its missing statistics could matter.
+        AND (pg_stat_get_mod_since_analyze(c.oid) + pg_stat_get_dead_tuples(c.oid) + pg_stat_get_ins_since_vacuum(c.oid) > 0
+            OR age(c.relfrozenxid) > ?::bigint OR mxid_age(c.relminmxid) > ?::bigint
+            OR c.reloptions IS NOT NULL OR main.reloptions IS NOT NULL
+            OR (c.reltuples < 0 AND c.relkind <> 't'))
         -- A prepared transaction keeps these locks for any length of time.
         AND c.oid NOT IN (
-            SELECT relation FROM pg_locks
+            SELECT relation FROM pg_lock_status()
             WHERE pid IS NULL AND relation IS NOT NULL
                 AND mode NOT IN ('AccessShareLock', 'RowShareLock', 'RowExclusiveLock'))
 ), limits AS (

@@ -13,6 +13,7 @@
 #include <errno.h>
 #include <signal.h>
 #include <stdatomic.h>
+#include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/time.h>
 #include <time.h>
@@ -136,6 +137,13 @@ on_timer(int signal_number)
     errno = saved;
 }
 
+/* Sessions that end before their first signal would otherwise cost nothing. */
+static void
+charge_rest(void)
+{
+    charge(read_clock(CLOCK_MONOTONIC));
+}
+
 static void
 start_timer(void)
 {
@@ -144,6 +152,8 @@ start_timer(void)
 
     wait_event = WaitEventExtensionNew("CpuLimit");
     has_timer = sigaction(TIMER_SIGNAL, &action, NULL) == 0 && setitimer(TIMER, &timer, NULL) == 0;
+    if (has_timer)
+        atexit(charge_rest);
 }
 
 /* The agent, and so the probe of commits, logs in as the bootstrap superuser. WAL senders and autovacuum have other types. */
@@ -168,14 +178,6 @@ on_transaction(XactEvent event, void *argument)
     now = read_clock(CLOCK_MONOTONIC);
     if (now - file->active_ns > ACTIVITY_STEP_NS)
         file->active_ns = now;
-}
-
-/* Sessions that end before their first signal would otherwise cost nothing. */
-__attribute__((destructor)) static void
-charge_rest(void)
-{
-    if (has_timer)
-        charge(read_clock(CLOCK_MONOTONIC));
 }
 
 /* Without the file, the library does nothing. */

@@ -24,6 +24,8 @@
  * It refuses a client whose certificate is in the file "revoked" beside ssl_ca_file (see RevokedSerials.java). It also refuses the
  * Safekeepers of other groups, whose names would count towards the quorum.
  *
+ * It lets the postmaster's children exit without the destructors of their libraries (spg99_guard/quick_exit.c).
+ *
  * _PG_init checks what it can of the declarations in spg99_postgres.h before it touches anything. If the library
  * refuses to load, the server does not start.
  */
@@ -42,6 +44,7 @@
 #include <sys/prctl.h>
 #include <unistd.h>
 
+#include "spg99_guard/quick_exit.h"
 #include "spg99_postgres.h"
 
 PG_MODULE_MAGIC;
@@ -495,6 +498,7 @@ _PG_init(void)
     next_emit_log_hook = emit_log_hook;
     emit_log_hook = guard_emit_log;
     find_revoked_file();
+    install_quick_exit();
     next_authentication_hook = ClientAuthentication_hook;
     ClientAuthentication_hook = guard_authentication;
     hold = GetConfigOption("spg99.hold_recovery", true, false);

@@ -196,21 +196,21 @@ count(void *allocated)
     return allocated;
 }
 
-/* A child of the postmaster starts with empty accounts. A child of a backend keeps none. */
 static void
-open_accounts(void)
-{
-    accountable = MyProc == NULL;
-    used = 0;
-    reserved = 0;
-}
-
-__attribute__((destructor)) static void
 close_accounts(void)
 {
     if (accountable)
         set_reserved(0);
     accountable = false;
+}
+
+/* A child of the postmaster starts with empty accounts. A child of a backend keeps none. */
+static void
+open_accounts(void)
+{
+    accountable = MyProc == NULL && atexit(close_accounts) == 0;
+    used = 0;
+    reserved = 0;
 }
 
 /*** The allocator ***/

@@ -82,9 +82,10 @@ compile() {
     parts=${2%.c}
     set -- -DSPG99_VERSION_HEADER="\"spg99_postgres_$4.h\"" -o "$3" "$2"
     [ ! -d "$parts" ] || set -- "$@" "$parts"/*.c
+    # With "-z now", the postmaster looks up all symbols once. Otherwise each of its children looks up those that it calls.
     # shellcheck disable=SC2086 # options are words
     "$compiler" -O2 -Wall -Wextra -Werror -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE="$fortify" $options \
-        -I "$here" -include spg99_glibc.h "$@" $libraries
+        -I "$here" -include spg99_glibc.h -Wl,-z,now "$@" $libraries
 }
 
 # build_version <directory> <compiler> <version>

@@ -1789,6 +1789,7 @@ typedef void (*shmem_startup_hook_type)(void);
 extern shmem_request_hook_type shmem_request_hook;
 extern shmem_startup_hook_type shmem_startup_hook;
 extern int NLocBuffer;
+extern bool proc_exit_inprogress;
 extern void on_proc_exit(void (*callback)(int code, Datum argument), Datum argument);
 extern void proc_exit(int code) __attribute__((noreturn));
 extern void RequestAddinShmemSpace(size_t size);

@@ -48,6 +48,7 @@
 #pragma weak errhint
 #pragma weak errmsg_internal
 #pragma weak errstart
+#pragma weak find_option
 #pragma weak lappend
 #pragma weak my_wait_event_info
 #pragma weak pgWalUsage

@@ -2,6 +2,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "readthrough.h"
 
@@ -9,21 +10,21 @@
 
 /* Hits that are not yet added to the count in the map. */
 static uint64_t hits;
+static bool adds_hits_at_exit;
+
+static void add_hits(void)
+{
+    __atomic_fetch_add(&map->hits, hits, __ATOMIC_RELAXED);
+    hits = 0;
+}
 
 static void count_hits(uint32_t blocks)
 {
+    if (!adds_hits_at_exit)
+        adds_hits_at_exit = atexit(add_hits) == 0;
     hits += blocks;
     if (hits >= HITS_BATCH)
-    {
-        __atomic_fetch_add(&map->hits, hits, __ATOMIC_RELAXED);
-        hits = 0;
-    }
-}
-
-__attribute__((destructor)) static void finish(void)
-{
-    if (map != NULL && hits > 0)
-        __atomic_fetch_add(&map->hits, hits, __ATOMIC_RELAXED);
+        add_hits();
 }
 
 static ssize_t do_read(const struct io *io)

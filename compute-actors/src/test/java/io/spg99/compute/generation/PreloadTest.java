@@ -3,6 +3,7 @@ package io.spg99.compute.generation;
 import static io.spg99.compute.testing.TestClients.ask;
 import static io.spg99.compute.testing.TestClients.run;
 import static io.spg99.testrules.WaitLimits.HANG;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -18,6 +19,7 @@ import io.spg99.postgres.Programs;
 import io.spg99.storage.agent.AgentSession;
 import io.spg99.storage.safekeeper.WriterAddress;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -36,8 +38,8 @@ class PreloadTest {
     private final TestDatabase database = TestDatabase.onBundledBuild(KIT);
 
     PreloadTest() throws IOException {
-        database.settings =
-                database.settings.withLibraries(List.of("auto_explain", "pg_prewarm", "plpgsql", "own_wal", "absent"));
+        database.settings = database.settings.withLibraries(
+                List.of("auto_explain", "pg_prewarm", "plpgsql", "own_wal", "exit_notes", "absent"));
     }
 
     private static void assertDenied(Connection connection, String sql) {
@@ -82,6 +84,32 @@ class PreloadTest {
 
     @Test
     void aLibraryThatIsMissing_notAllowed_orWritesItsOwnWal_isNamed() throws Exception {
+        install("own_wal");
+        ComputeNode node = database.node();
+
+        assertStartFails(node, 2, "absent", "the library absent is not installed");
+        assertStartFails(node, 3, "passwordcheck", "the library passwordcheck is not in this node's");
+        assertStartFails(node, 4, "own_wal", "(resource manager \"own_wal\"), which the platform cannot replay");
+    }
+
+    @Test
+    void aSessionThatEnds_runsItsOwnExitHandlersAndFlushes_butRunsNoDestructor() throws Exception {
+        install("exit_notes");
+        database.libraries = List.of("exit_notes");
+        TestDatabase.Run generation = database.start(2);
+        String pid;
+        try (Connection owner = database.connect(generation.configured().writer())) {
+            pid = ask(owner, "SELECT pg_backend_pid()");
+        }
+        await().until(() -> ProcessHandle.of(Long.parseLong(pid)).isEmpty());
+
+        Path notes = database.run.resolve(database.id).resolve("2").resolve("exit_notes." + pid);
+        assertEquals(List.of("handler"), Files.readAllLines(notes));
+        assertTrue(generation.stop().orderly());
+    }
+
+    /** Builds a library of the tests into a copy of the bundled PostgreSQL, which the database then uses. */
+    private void install(String library) throws Exception {
         Path home = database.platform.directory("installed");
         FileTree.link(database.binaries.home(), home);
         Programs.run(
@@ -91,18 +119,13 @@ class PreloadTest {
                         "-fPIC",
                         "-I" + Path.of("../postgres/src/main/c").toAbsolutePath(),
                         "-DSPG99_VERSION_HEADER=\"spg99_postgres_17.h\"",
-                        "-o" + home.resolve("lib/postgresql/own_wal.so"),
-                        Path.of("src/test/c/own_wal.c").toAbsolutePath().toString()),
+                        "-o" + home.resolve("lib/postgresql/" + library + ".so"),
+                        Path.of("src/test/c/" + library + ".c").toAbsolutePath().toString()),
                 Map.of("PATH", "/usr/bin:/bin"),
                 "",
                 HANG);
         database.binaries = InstalledPostgres.open(
                 home, PostgresMajor.BUNDLED, database.platform.directory("binaries"), database.platform.user());
-        ComputeNode node = database.node();
-
-        assertStartFails(node, 2, "absent", "the library absent is not installed");
-        assertStartFails(node, 3, "passwordcheck", "the library passwordcheck is not in this node's");
-        assertStartFails(node, 4, "own_wal", "(resource manager \"own_wal\"), which the platform cannot replay");
     }
 
     private void assertStartFails(ComputeNode node, int generation, String library, String expected) {

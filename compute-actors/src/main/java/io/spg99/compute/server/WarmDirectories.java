@@ -100,10 +100,15 @@ public final class WarmDirectories implements SharedDisk.IdleFiles {
                 .register(meters);
     }
 
-    /** Counts a generation that has begun to serve. */
+    /** Counts and logs a generation that has begun to serve. */
     public void countWake(GenerationSpec spec, boolean warm) {
         if (!spec.prepareOnly() && !isSystem(spec)) {
             (warm ? warmWakes : coldWakes).incrementAndGet();
+            LOG.info(
+                    "the wake is {}: database={} generation={}",
+                    warm ? "warm" : "cold",
+                    spec.databaseId(),
+                    spec.generation());
         }
     }
 
@@ -115,7 +120,9 @@ public final class WarmDirectories implements SharedDisk.IdleFiles {
     /** Discards all directories, and keeps none until the next {@link #open}. */
     public synchronized void close() {
         listener = Optional.empty();
-        shrinkTo(0);
+        while (!entries.isEmpty()) {
+            drop(entries.pollFirstEntry().getValue(), "the node keeps no files now");
+        }
     }
 
     /** Returns true if this generation may be able to start on kept files. */
@@ -135,14 +142,10 @@ public final class WarmDirectories implements SharedDisk.IdleFiles {
         if (entry.isBeginningOf(spec, recovery)) {
             return Optional.of(entry.files());
         }
-        LOG.info(
-                "the kept files are not the end of the history: database={} kept={} at {} history={} at {}",
-                spec.databaseId(),
-                entry.files().generation(),
-                entry.files().end(),
-                recovery.parent(),
-                recovery.end());
-        drop(entry);
+        drop(
+                entry,
+                "they are not the end of the history: kept=%s history=%s of generation %s"
+                        .formatted(entry.files().end(), recovery.end(), recovery.parent()));
         return Optional.empty();
     }
 
@@ -151,7 +154,8 @@ public final class WarmDirectories implements SharedDisk.IdleFiles {
         if (isSystem(spec) || !spec.databaseId().equals(GenerationSpec.databaseOf(spec))) {
             return;
         }
-        Optional.ofNullable(entries.remove(spec.databaseId())).ifPresent(this::drop);
+        Optional.ofNullable(entries.remove(spec.databaseId()))
+                .ifPresent(old -> drop(old, "this start cannot use them"));
         listener.ifPresent(told -> told.onStarted(spec.databaseId(), spec.generation()));
         if (!spec.logical()) {
             keepable.computeIfAbsent(spec.databaseId(), id -> new HashSet<>()).add(spec.generation());
@@ -173,13 +177,13 @@ public final class WarmDirectories implements SharedDisk.IdleFiles {
                 files,
                 clock.instant());
         if (!mayKeep(spec)) {
-            drop(entry);
+            drop(entry, "the node may no longer keep them");
             return;
         }
-        Optional.ofNullable(entries.remove(spec.databaseId())).ifPresent(this::drop);
+        Optional.ofNullable(entries.remove(spec.databaseId())).ifPresent(old -> drop(old, "newer ones replace them"));
         entries.put(spec.databaseId(), entry);
         if (entries.size() > MOST) {
-            drop(entries.pollFirstEntry().getValue());
+            drop(entries.pollFirstEntry().getValue(), "the node keeps those of too many databases");
         }
         listener.ifPresent(told -> told.onKept(spec.databaseId(), spec.generation()));
     }
@@ -194,7 +198,7 @@ public final class WarmDirectories implements SharedDisk.IdleFiles {
         Entry entry = entries.get(databaseId);
         if (entry != null && entry.files().generation() <= generation) {
             entries.remove(databaseId);
-            drop(entry);
+            drop(entry, "the database was stopped, restarted, restored, deleted or started elsewhere");
         }
     }
 
@@ -209,7 +213,7 @@ public final class WarmDirectories implements SharedDisk.IdleFiles {
     public synchronized void discardOld() {
         Instant oldest = clock.instant().minus(LONGEST);
         while (!entries.isEmpty() && entries.firstEntry().getValue().at().isBefore(oldest)) {
-            drop(entries.pollFirstEntry().getValue());
+            drop(entries.pollFirstEntry().getValue(), "they are too old");
         }
     }
 
@@ -240,13 +244,18 @@ public final class WarmDirectories implements SharedDisk.IdleFiles {
         for (Entry entry : costliestFirst) {
             if (excess > 0) {
                 entries.remove(entry.databaseId());
-                drop(entry);
+                drop(entry, "the disk needs the room");
                 excess -= entry.files().bytes();
             }
         }
     }
 
-    private void drop(Entry entry) {
+    private void drop(Entry entry, String reason) {
+        LOG.info(
+                "the kept files are discarded: database={} generation={} reason={}",
+                entry.databaseId(),
+                entry.files().generation(),
+                reason);
         long bytes = entry.files().bytes();
         bytesBeingDeleted.addAndGet(bytes);
         deleter.delete(entry.files().directory(), () -> bytesBeingDeleted.addAndGet(-bytes));

@@ -5,6 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import com.typesafe.config.ConfigFactory;
 import io.spg99.compute.generation.GenerationMessagesTest;
 import io.spg99.compute.image.Estate;
@@ -33,6 +36,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.ManualTime;
 import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
 
 class WarmDirectoriesTest {
 
@@ -119,6 +123,40 @@ class WarmDirectoriesTest {
         kept.discardOld();
 
         assertEquals(List.of("db0-4", "db1-4"), deleted);
+    }
+
+    @Test
+    void givenDiscardedFiles_whenTheDatabaseWakes_thenTheLogSaysThatTheWakeIsColdAndWhy() {
+        ListAppender<ILoggingEvent> log = new ListAppender<>();
+        log.list = new CopyOnWriteArrayList<>();
+        log.start();
+        Logger logger = (Logger) LoggerFactory.getLogger(WarmDirectories.class);
+        logger.addAppender(log);
+        try {
+            keep(kept, "logged", 4, 100);
+            kept.countWake(spec("logged", 5), true);
+            kept.shrinkTo(0);
+            kept.countWake(spec("logged", 6), false);
+            keep(kept, "logged", 6, 100);
+            clock.advance(WarmDirectories.LONGEST.plusSeconds(1));
+            kept.discardOld();
+            keep(kept, "logged", 7, 100);
+            kept.close();
+        } finally {
+            logger.detachAppender(log);
+        }
+
+        assertEquals(
+                List.of(
+                        "the wake is warm: database=logged generation=5",
+                        "the kept files are discarded: database=logged generation=4 reason=the disk needs the room",
+                        "the wake is cold: database=logged generation=6",
+                        "the kept files are discarded: database=logged generation=6 reason=they are too old",
+                        "the kept files are discarded: database=logged generation=7 reason=the node keeps no files now"),
+                log.list.stream()
+                        .map(ILoggingEvent::getFormattedMessage)
+                        .filter(line -> line.contains("database=logged "))
+                        .toList());
     }
 
     @Test

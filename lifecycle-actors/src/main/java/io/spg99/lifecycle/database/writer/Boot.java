@@ -539,7 +539,7 @@ public final class Boot {
             Map<String, Duration> phases = coldStart.finish();
             actor.services().coldStarts().record(phases);
             meter.woke(phases);
-            actor.log().info("cold start: generation={} {}", database.generation(), coldStart);
+            actor.log().info("woke: generation={} {}", database.generation(), coldStart);
         });
     }
 

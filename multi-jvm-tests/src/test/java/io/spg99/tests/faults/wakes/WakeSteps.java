@@ -187,7 +187,7 @@ final class WakeSteps {
     private long mismatches() throws IOException {
         return NodeLogs.read(scenario.dev.data())
                 .lines()
-                .filter(line -> line.contains("the kept files are not the end of the history"))
+                .filter(line -> line.contains("they are not the end of the history"))
                 .count();
     }
 

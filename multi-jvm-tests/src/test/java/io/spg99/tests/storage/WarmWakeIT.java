@@ -98,9 +98,12 @@ class WarmWakeIT {
         execute(dev, "erased", "INSERT INTO item VALUES (1, 'secret')");
         sleep(dev, "erased");
         assertTrue(isKept(id));
+        // The restore wakes the database by itself.
+        double cold = wakes(dev, "cold");
         succeed(dev.api().post(DATABASES + "/erased/restore", "{\"at\": \"" + before + "\"}"));
         await("the restore has removed them", () -> !isKept(id));
-        assertWake("cold", dev, "erased", ALL_ROWS);
+        assertEquals(ALL_ROWS, query(dev, "erased", SUM));
+        assertEquals(cold + 1, wakes(dev, "cold"));
 
         sleep(dev, "erased");
         assertTrue(isKept(id));

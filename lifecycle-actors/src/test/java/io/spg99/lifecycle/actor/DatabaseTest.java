@@ -7,6 +7,7 @@ import static io.spg99.lifecycle.database.DatabaseFixtures.snapshot;
 import static io.spg99.lifecycle.database.DatabaseFixtures.start;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.micrometer.prometheusmetrics.PrometheusConfig;
@@ -319,7 +320,8 @@ class DatabaseTest {
         world.expectState("stopped");
         world.demand(Optional.of(Samples.AT));
         QuorumCommand.Prepare prepare = world.expectPrepare(2);
-        awaitBootingActor();
+        // A request would show the state too, but its answer makes the actor write to the catalog.
+        assertInstanceOf(DatabaseEvent.GenerationStarting.class, world.written().getLast());
         return prepare;
     }
 

@@ -58,6 +58,11 @@ public final class CleanStops {
         }
     }
 
+    /** Removes what the generations up to this one have left, so that a deleted database takes no memory. */
+    synchronized void forget(String databaseId, int generation) {
+        entries.computeIfPresent(databaseId, (_, entry) -> entry.origin().generation() <= generation ? null : entry);
+    }
+
     /** Removes the database's entry, and returns it if this generation continues exactly where that one has ended. */
     public synchronized Optional<Completed> take(GenerationSpec spec, Recovery recovery) {
         Origin origin = Origin.of(spec, recovery.parent(), recovery.end());

@@ -54,7 +54,6 @@ public class ComputeNode implements AutoCloseable {
             new StartQueue(Math.max(1, Runtime.getRuntime().availableProcessors() / 4));
 
     private final MemoryLedger ledger;
-    private final CleanStops cleanStops = new CleanStops();
     private final CpuSharing cpu = new CpuSharing();
     private final DiskShares disk;
     private final TlsFiles tlsFiles;
@@ -311,7 +310,7 @@ public class ComputeNode implements AutoCloseable {
     }
 
     public CleanStops cleanStops() {
-        return cleanStops;
+        return kept().cleanStops();
     }
 
     public AgentQueries queries() {

@@ -69,6 +69,7 @@ public final class WarmDirectories implements SharedDisk.IdleFiles {
 
     private final Deleter deleter;
     private final InstantSource clock;
+    private final CleanStops cleanStops = new CleanStops();
     private final AtomicLong bytesBeingDeleted = new AtomicLong();
     private final AtomicLong warmWakes = new AtomicLong();
     private final AtomicLong coldWakes = new AtomicLong();
@@ -87,6 +88,11 @@ public final class WarmDirectories implements SharedDisk.IdleFiles {
     WarmDirectories(Deleter deleter, InstantSource clock) {
         this.deleter = deleter;
         this.clock = clock;
+    }
+
+    /** These are {@linkplain #discard discarded} together with the files. */
+    CleanStops cleanStops() {
+        return cleanStops;
     }
 
     public void measure(MeterRegistry meters) {
@@ -195,6 +201,7 @@ public final class WarmDirectories implements SharedDisk.IdleFiles {
     /** Discards the files of a database's generations up to this one, also of those that have not ended yet. */
     public synchronized void discard(String databaseId, int generation) {
         forbid(databaseId, running -> running <= generation);
+        cleanStops.forget(databaseId, generation);
         Entry entry = entries.get(databaseId);
         if (entry != null && entry.files().generation() <= generation) {
             entries.remove(databaseId);

@@ -65,6 +65,7 @@ class SupervisionIT {
             GATEWAY,
             "system-writer",
             "evacuation",
+            "kept-directories",
             "generation-host",
             "replica-host",
             "pageserver",

@@ -505,6 +505,16 @@ class LauncherTest {
     }
 
     @Test
+    void givenAClone_whenANodeStarts_thenTheModuleOfPostgresIsNoPlaceOfBuilds() throws Exception {
+        node("echo \"$SPG99_POSTGRES_BUILDS\" >" + log("builds"));
+
+        assertEquals(0, run("node", "--config", "a file").exitCode());
+
+        String places = Files.readString(log("builds")).strip();
+        assertTrue(places.endsWith("/opt/spg99-postgres"), places);
+    }
+
+    @Test
     void givenANodeThatWantsToStartAgain_whenItHasEnded_thenItIsStartedUntilItEndsOtherwise() throws Exception {
         node("""
                 [ $(grep -c . %s) -gt 1 ] || exit 75

@@ -25,6 +25,10 @@ public final class CommonSteps {
         void on(T item) throws Exception;
     }
 
+    public interface Action {
+        void run() throws Exception;
+    }
+
     public interface Commit {
         void run() throws SQLException;
     }
@@ -62,6 +66,12 @@ public final class CommonSteps {
         if (answer.status() != 200 || answer.body().path("items").isEmpty()) {
             throw new IllegalStateException("the list has failed: " + answer);
         }
+        return Duration.ofNanos(System.nanoTime() - begin);
+    }
+
+    public static Duration timed(Action action) throws Exception {
+        long begin = System.nanoTime();
+        action.run();
         return Duration.ofNanos(System.nanoTime() - begin);
     }
 

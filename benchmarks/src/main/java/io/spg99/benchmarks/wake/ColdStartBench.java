@@ -147,7 +147,7 @@ public final class ColdStartBench extends Benchmark {
                 System.out.printf("  %s, %d MB %7.1f ms", database.label, database.megabytes, wake.toNanos() / 1e6);
                 database.stop();
             }
-            Duration start = timed(() -> {
+            Duration start = CommonSteps.timed(() -> {
                 local.start();
                 ask(local.connect());
             });
@@ -195,7 +195,7 @@ public final class ColdStartBench extends Benchmark {
         Duration wake(long afterMillis) throws Exception {
             return kind.expect(dev.api(), () -> {
                 TimeUnit.MILLISECONDS.sleep(afterMillis);
-                return timed(() -> ask(connect()));
+                return CommonSteps.timed(() -> ask(connect()));
             });
         }
 
@@ -297,15 +297,5 @@ public final class ColdStartBench extends Benchmark {
                 throw new SQLException("wrong answer");
             }
         }
-    }
-
-    private interface Action {
-        void run() throws Exception;
-    }
-
-    private static Duration timed(Action action) throws Exception {
-        long begin = System.nanoTime();
-        action.run();
-        return Duration.ofNanos(System.nanoTime() - begin);
     }
 }

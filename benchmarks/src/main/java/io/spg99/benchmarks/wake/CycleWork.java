@@ -66,10 +66,6 @@ final class CycleWork {
         }
     }
 
-    private interface Action {
-        void run() throws Exception;
-    }
-
     private final String name;
     private final DevProcess dev;
     private final LocalPostgres stock;
@@ -143,9 +139,9 @@ final class CycleWork {
         cycles("each", Statement.READ, rounds, () -> ImportCommands.run(each));
     }
 
-    private void cycles(String way, Statement statement, int rounds, Action wakeAll) throws Exception {
+    private void cycles(String way, Statement statement, int rounds, CommonSteps.Action wakeAll) throws Exception {
         Callable<Duration> round = () -> {
-            Duration took = timed(wakeAll);
+            Duration took = CommonSteps.timed(wakeAll);
             awaitSleep();
             return took;
         };
@@ -180,7 +176,8 @@ final class CycleWork {
         System.out.println("waiting until " + due);
         Counters before = counters();
         Thread.sleep(Duration.between(Instant.now(), due.minus(POLL)));
-        Cost cost = onPlatform(1, ids.size(), () -> timed(() -> JobsBench.awaitDone(dev, fleet.members(), due)));
+        Cost cost = onPlatform(
+                1, ids.size(), () -> CommonSteps.timed(() -> JobsBench.awaitDone(dev, fleet.members(), due)));
         Counters counted = counters().since(before);
         Duration last = Collections.max(JobsBench.collect(fleet, fleet.members(), due));
         HeavyWork.awaitIdle(ProcessorTime.all(dev));
@@ -207,7 +204,7 @@ final class CycleWork {
 
     private static Duration copy(TemplateBench.Login login, String other, String template) throws Exception {
         try (Connection admin = login.to(other)) {
-            return timed(() -> {
+            return CommonSteps.timed(() -> {
                 AgentStatements.execute(admin, "CREATE DATABASE copy TEMPLATE " + template);
                 CommonSteps.executeAndClose(login.to("copy"), Statement.WRITE.sql);
                 AgentStatements.execute(admin, "DROP DATABASE copy");
@@ -221,7 +218,7 @@ final class CycleWork {
 
     private Cost onStock(Statement statement, int cycles) throws Exception {
         Callable<Duration> round = () -> {
-            Duration took = timed(() -> {
+            Duration took = CommonSteps.timed(() -> {
                 stock.start();
                 CommonSteps.executeAndClose(stock.connect(), statement.sql);
             });
@@ -231,7 +228,8 @@ final class CycleWork {
         return cost(Math.min(cycles, MOST_STOCK_CYCLES), 1, round, () -> {});
     }
 
-    private static Cost cost(int rounds, int cyclesOfRound, Callable<Duration> round, Action finish) throws Exception {
+    private static Cost cost(int rounds, int cyclesOfRound, Callable<Duration> round, CommonSteps.Action finish)
+            throws Exception {
         Measurements times = new Measurements();
         long before = ProcessorTime.ofOtherProcesses();
         for (int done = 0; done < rounds; done++) {
@@ -272,11 +270,5 @@ final class CycleWork {
                 counted.warm(),
                 counted.cold(),
                 counted.snapshots().size());
-    }
-
-    private static Duration timed(Action action) throws Exception {
-        long begin = System.nanoTime();
-        action.run();
-        return Duration.ofNanos(System.nanoTime() - begin);
     }
 }

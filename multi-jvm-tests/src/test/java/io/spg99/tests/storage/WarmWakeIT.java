@@ -9,6 +9,7 @@ import io.spg99.base.file.FileTree;
 import io.spg99.harness.DevProcess;
 import io.spg99.harness.client.ApiClient;
 import io.spg99.harness.client.Metrics;
+import io.spg99.harness.client.WakeKind;
 import io.spg99.testrules.Jdbc;
 import io.spg99.testrules.Slow;
 import io.spg99.tests.faults.support.SmallDisk;
@@ -173,9 +174,10 @@ class WarmWakeIT {
         succeed(node.api().call("PATCH", DATABASES + "/" + name, "{\"idle_timeout\": \"1h\"}"));
     }
 
-    private static void assertWake(String cache, DevProcess node, String name, String sum) throws SQLException {
+    private static void assertWake(String cache, DevProcess node, String name, String sum) throws Exception {
         double before = wakes(node, cache);
-        assertEquals(sum, query(node, name, SUM));
+        // This waits until the node has counted the wake.
+        WakeKind.of(node.api(), () -> assertEquals(sum, query(node, name, SUM)));
         assertEquals(before + 1, wakes(node, cache), "wakes that were " + cache);
     }
 

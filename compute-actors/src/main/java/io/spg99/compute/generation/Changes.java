@@ -13,7 +13,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.function.Supplier;
+import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -28,24 +28,11 @@ final class Changes {
     /** Sending all logins also repairs the catalog's copy, so a series of short wakes must do it from time to time. */
     private static final Duration LOGINS_TRUSTED = Duration.ofHours(1);
 
-    /**
-     * How a generation has ended.
-     *
-     * @param changed false only if it is certain that no transaction of the generation has written
-     * @param filesEqualWal whether the server has shut down cleanly, and a replay of its WAL gives the same data as its
-     *     files have. The values of sequences differ otherwise
-     */
-    record Outcome(boolean changed, boolean filesEqualWal) {
-        static final Outcome UNKNOWN = new Outcome(true, false);
-    }
-
     private final GenerationContext context;
     private final GenerationSpec spec;
     private final GenerationServer server;
     private final LoginSync logins;
     private final Path pgdata;
-
-    private Optional<Settled> inherited = Optional.empty();
 
     /** Present once the generation serves. */
     private Optional<SleepWork> work = Optional.empty();
@@ -60,7 +47,7 @@ final class Changes {
 
     void onServing(Recovery recovery) {
         Optional<CleanStops.Completed> previous = context.node().cleanStops().take(spec, recovery);
-        inherited = previous.map(CleanStops.Completed::settled);
+        Optional<Settled> inherited = previous.map(CleanStops.Completed::settled);
         work = Optional.of(new SleepWork(spec, pgdata, server.session(), inherited));
         previous.flatMap(CleanStops.Completed::logins).filter(this::isTrusted).ifPresent(logins::inherit);
     }
@@ -80,32 +67,34 @@ final class Changes {
         work.ifPresent(SleepWork::close);
     }
 
-    /** Returns blocking work for when the server has exited after a requested stop, and its files are still there. */
-    Supplier<Outcome> conclusion() {
-        Optional<Settled> before = inherited;
+    /**
+     * Returns blocking work for when the server has exited after a requested stop, and its files are still there. Its result
+     * is true if the server has shut down cleanly, and a replay of its WAL gives the same data as its files have. The values
+     * of sequences differ otherwise.
+     */
+    BooleanSupplier conclusion() {
         Optional<Settled> last = work.flatMap(SleepWork::settled);
         Optional<SavedLogins> saved = logins.saved();
         return () -> {
             try {
-                return last.isPresent() ? conclude(before, last.get(), saved) : Outcome.UNKNOWN;
+                return last.isPresent() && conclude(last.get(), saved);
             } catch (IOException e) {
                 LOG.debug("cannot tell how the server has ended: pgdata={}", pgdata, e);
-                return Outcome.UNKNOWN;
+                return false;
             }
         };
     }
 
     /** A client can still commit after the agent's last query. Only the shutdown checkpoint shows that none did. */
-    private Outcome conclude(Optional<Settled> before, Settled last, Optional<SavedLogins> saved) throws IOException {
+    private boolean conclude(Settled last, Optional<SavedLogins> saved) throws IOException {
         PgControl control = PgControl.read(pgdata);
         if (!control.isShutDown() || control.timeline() != spec.generation() || control.nextXid() != last.nextXid()) {
-            return Outcome.UNKNOWN;
+            return false;
         }
         boolean unsent = LoginReader.hasUnsentChanges(pgdata);
         Optional<SavedLogins> complete =
                 saved.filter(known -> !unsent && known.version().equals(last.logins()));
         context.node().cleanStops().put(spec, control.shutdownEnd(), new CleanStops.Completed(last, complete));
-        return new Outcome(
-                before.filter(start -> start.nextXid() == last.nextXid()).isEmpty(), true);
+        return true;
     }
 }

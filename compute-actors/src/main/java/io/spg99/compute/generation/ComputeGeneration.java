@@ -290,7 +290,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             case GenerationStepResult.JobsPolled polled -> jobs.onPolled(polled);
             case GenerationStepResult.FinalCommitPrepared prepared ->
                 shutdown.onFinalCommitPrepared(prepared.finalCommit());
-            case GenerationStepResult.Removed removed -> onRemoved(removed);
+            case GenerationStepResult.Removed removed -> onRemoved(removed.clean());
         }
     }
 
@@ -688,10 +688,10 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         }
     }
 
-    private void onRemoved(GenerationStepResult.Removed removed) {
+    private void onRemoved(boolean shutDownCleanly) {
         // A server that was never told to recover has changed nothing, whatever its control file says.
         boolean recovered = startup.hasLaunched() || standby.stream().isPresent();
-        shutdown.onRemoved(removed.clean() || !recovered, removed.changed());
+        shutdown.onRemoved(shutDownCleanly || !recovered);
     }
 
     private Behavior<GenerationCommand> onPostStop() {

@@ -47,9 +47,6 @@ sealed interface GenerationStepResult {
 
     record FinalCommitPrepared(FinalCommit finalCommit) implements GenerationStepResult {}
 
-    /**
-     * @param clean whether PostgreSQL had shut down cleanly, or was never started
-     * @param changed see {@link Changes.Outcome}
-     */
-    record Removed(boolean clean, boolean changed) implements GenerationStepResult {}
+    /** @param clean whether PostgreSQL had shut down cleanly, or was never started */
+    record Removed(boolean clean) implements GenerationStepResult {}
 }

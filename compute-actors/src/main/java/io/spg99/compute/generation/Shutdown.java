@@ -15,7 +15,7 @@ import java.time.Instant;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
-import java.util.function.Supplier;
+import java.util.function.BooleanSupplier;
 
 /**
  * The end of a generation: stops its server, waits until no step or process runs, removes its files, and sends Ended.
@@ -267,7 +267,7 @@ final class Shutdown {
 
     /** No client can read from the crashed server any more, and its files do not hinder the next generation. */
     void onSwept() {
-        sendEnded(false, true, reason());
+        sendEnded(false, reason());
         removeLater();
     }
 
@@ -282,13 +282,13 @@ final class Shutdown {
     }
 
     /** @param clean whether the server has shut down cleanly, or has never changed its files */
-    void onRemoved(boolean clean, boolean changed) {
-        finish(isRequested() && clean, changed, reason());
+    void onRemoved(boolean clean) {
+        finish(isRequested() && clean, reason());
     }
 
     void onRemoveFailed(String failure) {
         context.log().error("generation could not be removed: reason={}", failure);
-        finish(false, true, reason() + "; the cleanup failed: " + failure);
+        finish(false, reason() + "; the cleanup failed: " + failure);
     }
 
     /** Whether Ended was sent and the removal is over, so that the actor can stop. */
@@ -313,29 +313,28 @@ final class Shutdown {
         Optional<FinalCommit> connection = finalCommit;
         Optional<WalProvider.Following> stream = standby.stream();
         boolean mayHaveProcesses = server.mayHaveLeftProcesses();
-        Supplier<Changes.Outcome> conclusion =
-                saveShutdownState && isRequested() ? changes.conclusion() : () -> Changes.Outcome.UNKNOWN;
+        BooleanSupplier conclusion = saveShutdownState && isRequested() ? changes.conclusion() : () -> false;
         return () -> {
-            Changes.Outcome outcome = conclusion.get();
+            boolean filesEqualWal = conclusion.getAsBoolean();
             connection.ifPresent(FinalCommit::close);
             stream.ifPresent(WalProvider.Following::stop);
-            Saved saved = outcome.filesEqualWal() ? Saved.FILES : Saved.SHUTDOWN_STATE;
+            Saved saved = filesEqualWal ? Saved.FILES : Saved.SHUTDOWN_STATE;
             boolean clean = node.cleanup().remove(spec, saveShutdownState ? saved : Saved.NOTHING, mayHaveProcesses);
             standby.releaseHold();
-            return new GenerationStepResult.Removed(clean, outcome.changed());
+            return new GenerationStepResult.Removed(clean);
         };
     }
 
-    private void finish(boolean orderly, boolean changed, String reason) {
+    private void finish(boolean orderly, String reason) {
         cleanup = Cleanup.FINISHED;
         if (!endedSent) {
-            sendEnded(orderly, changed, reason);
+            sendEnded(orderly, reason);
         }
     }
 
-    private void sendEnded(boolean orderly, boolean changed, String reason) {
+    private void sendEnded(boolean orderly, String reason) {
         endedSent = true;
-        context.log().info("generation ended: orderly={} reason={} changed={}", orderly, reason, changed);
+        context.log().info("generation ended: orderly={} reason={}", orderly, reason);
         context.owner().tell(new GenerationEvent.Ended(spec.generation(), orderly, reason, lacksBuild, failedWarm));
     }
 

@@ -39,7 +39,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Chooses the node of each generation of this node's Database actors: this one, or another one with a
  * {@link GenerationHost}. A wake goes to the node that has kept its directory, if it fits there. Otherwise it stays here
- * if it fits, because that is fastest, and else goes where most memory is left. If it fails again and again, for example because this node's disk is full, the other nodes have their turn.
+ * if it fits, because that is fastest, and else goes where most memory is left. If it fails again and again, for example
+ * because this node's disk is full, the other nodes have their turn.
  *
  * <p>A candidate goes to a node that has memory for it. It prefers a node that no earlier candidate of the same writer
  * has failed on, then one that is not the writer's, then the one with the fewest generations of this node's actors.

@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param nodes the members that send reports, by name
  * @param backupCopyAgeSeconds the time since the last good pass of {@code spg99 backup copy} began; null if there was
  *     none, or if its age is unknown
+ * @param backupCopyKeepDeletedSeconds how long the copy keeps what the platform has deleted; null if no node knows
  * @param room null if no compute node reports its size
  * @param encrypted whether object storage is encrypted; null while no node has opened it
  */
@@ -21,10 +22,11 @@ public record ClusterFigures(
         long snapshotLagBytes,
         double archiveLagSeconds,
         @Nullable Long backupCopyAgeSeconds,
+        @Nullable Long backupCopyKeepDeletedSeconds,
         @Nullable ClusterRoom room,
         @Nullable Boolean encrypted) {
 
-    public static final ClusterFigures NONE = new ClusterFigures(List.of(), List.of(), 0, 0, null, null, null);
+    public static final ClusterFigures NONE = new ClusterFigures(List.of(), List.of(), 0, 0, null, null, null, null);
 
     public ClusterFigures {
         nodes = List.copyOf(nodes);

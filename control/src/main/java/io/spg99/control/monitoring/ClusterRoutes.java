@@ -32,6 +32,8 @@ public record ClusterRoutes(Health health) {
         json.put("snapshot_lag_bytes", figures.snapshotLagBytes());
         json.put("archive_lag_seconds", figures.archiveLagSeconds());
         Optional.ofNullable(figures.backupCopyAgeSeconds()).ifPresent(age -> json.put("backup_copy_age_seconds", age));
+        Optional.ofNullable(figures.backupCopyKeepDeletedSeconds())
+                .ifPresent(seconds -> json.put("backup_copy_keep_deleted_seconds", seconds));
         Optional.ofNullable(figures.room()).ifPresent(room -> json.put("room", room));
         return completedStage(Responses.ok(json));
     }

@@ -52,6 +52,12 @@ final class BackupCopyAge {
                 .max(Comparator.comparing(Copy::moment));
     }
 
+    /** Deleted data lasts as long as any copy keeps it. */
+    static Optional<Long> longestKeepDeletedSeconds(Stream<NodeReport> reports) {
+        return reports.flatMap(report -> Stream.ofNullable(report.backupCopyKeepDeletedSeconds()))
+                .max(Comparator.naturalOrder());
+    }
+
     /** Sets the metric, and returns a fault if the copy is too old or its age is unknown. */
     Optional<Fault> judge(Optional<Copy> newest, Instant now) {
         gauge.set(newest.flatMap(copy -> copy.ageSeconds(now))

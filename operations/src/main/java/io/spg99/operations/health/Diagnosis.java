@@ -293,6 +293,8 @@ final class Diagnosis {
                         .max()
                         .orElse(0),
                 backupCopy().flatMap(copy -> copy.ageSeconds(now)).orElse(null),
+                BackupCopyAge.longestKeepDeletedSeconds(reports.stream().map(Received::report))
+                        .orElse(null),
                 ClusterRoom.of(view.nodes()).orElse(null),
                 BucketKeyFaults.isEncrypted(
                                 reports.stream().map(Received::report).toList())

@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param builds      the names of its PostgreSQL builds; empty if it runs no PostgreSQL
  * @param landlockAbi 0 if its servers are not confined; null where {@code builds} is empty
  * @param backupCopyAt when the last good copy of the bucket began that was made on this node; null if there is none
+ * @param backupCopyKeepDeletedSeconds how long that copy keeps what the platform has deleted; null if that is unknown
  * @param clockAheadSeconds see {@link ClusterClock#confirmedError}
  * @param bucketKeys has no keys on a plain platform
  */
@@ -36,6 +37,7 @@ public record NodeReport(
         Set<String> builds,
         @Nullable Integer landlockAbi,
         @Nullable Instant backupCopyAt,
+        @Nullable Long backupCopyKeepDeletedSeconds,
         long clockAheadSeconds,
         Keys bucketKeys) {
 
@@ -61,6 +63,7 @@ public record NodeReport(
                 new Lag(Map.of(), 0, 0),
                 List.of(fault),
                 Set.of(),
+                null,
                 null,
                 null,
                 0,

@@ -195,6 +195,9 @@ public final class SelfCheck implements AutoCloseable {
                 node.builds().get().map(PostgresBuilds::names).orElse(Set.of()),
                 gauges.landlockAbi(),
                 LastCopyFile.read(node.disks().data()).orElse(null),
+                LastCopyFile.keepDeleted(node.disks().data())
+                        .map(Duration::toSeconds)
+                        .orElse(null),
                 ClusterClock.OF_PROCESS.confirmedError().plusMillis(500).toSeconds(),
                 bucketKeys());
         gauges.show(report);

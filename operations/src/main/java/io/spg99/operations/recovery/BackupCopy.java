@@ -226,7 +226,7 @@ public record BackupCopy(
 
     private void tellHealth(Instant oldest) {
         try {
-            if (!LastCopyFile.write(site.data(), oldest)) {
+            if (!LastCopyFile.write(site.data(), oldest, keepDeleted)) {
                 say.accept("Health does not show this copy, because no node runs in %s.".formatted(site.data()));
             }
         } catch (IOException e) {

@@ -32,6 +32,10 @@ class BackupCopyAgeTest {
     private final BackupCopyAge age = new BackupCopyAge(meters, LIMIT);
 
     private static NodeReport report(String node, @Nullable Instant copiedAt) {
+        return report(node, copiedAt, null);
+    }
+
+    private static NodeReport report(String node, @Nullable Instant copiedAt, @Nullable Long keepSeconds) {
         return new NodeReport(
                 node,
                 1,
@@ -46,6 +50,7 @@ class BackupCopyAgeTest {
                 Set.of(),
                 null,
                 copiedAt,
+                keepSeconds,
                 0,
                 NodeReport.Keys.NONE);
     }
@@ -84,15 +89,27 @@ class BackupCopyAgeTest {
 
     @Test
     void givenADataDirectory_thenItKeepsTheTimeAndDamageCountsAsAnOldCopy(@TempDir Path data) throws IOException {
-        assertFalse(LastCopyFile.write(data, BEGAN));
+        assertFalse(LastCopyFile.write(data, BEGAN, LIMIT));
         assertEquals(Optional.empty(), LastCopyFile.read(data));
 
         Files.createDirectory(KeyPaths.pki(data));
-        assertTrue(LastCopyFile.write(data, BEGAN));
+        assertTrue(LastCopyFile.write(data, BEGAN, LIMIT));
         assertEquals("2030-01-01T00:00:00Z\n", Files.readString(data.resolve("last-backup-copy")));
         assertEquals(Optional.of(BEGAN), LastCopyFile.read(data));
 
         Files.writeString(data.resolve(LastCopyFile.NAME), "x");
         assertEquals(Optional.of(Instant.EPOCH), LastCopyFile.read(data));
+
+        assertEquals(Optional.of(LIMIT), LastCopyFile.keepDeleted(data));
+        Files.delete(data.resolve(LastCopyFile.NAME));
+        assertEquals(Optional.empty(), LastCopyFile.keepDeleted(data), "the operator has stopped making copies");
+    }
+
+    @Test
+    void givenSeveralCopies_thenDeletedDataLastsAsLongAsAnyKeepsIt() {
+        Stream<NodeReport> reports =
+                Stream.of(report("db1", null), report("db2", BEGAN, 0L), report("db3", BEGAN.minus(LIMIT), 60L));
+
+        assertEquals(Optional.of(60L), BackupCopyAge.longestKeepDeletedSeconds(reports));
     }
 }

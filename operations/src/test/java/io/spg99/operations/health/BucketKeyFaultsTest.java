@@ -36,6 +36,7 @@ class BucketKeyFaultsTest {
                 Set.of(),
                 null,
                 null,
+                null,
                 0,
                 keys);
     }

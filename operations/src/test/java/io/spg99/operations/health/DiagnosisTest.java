@@ -79,6 +79,7 @@ class DiagnosisTest {
                 Set.of(),
                 null,
                 null,
+                null,
                 0,
                 NodeReport.Keys.NONE);
         reports.put(report.name(), new Received(report, at));
@@ -259,6 +260,7 @@ class DiagnosisTest {
                 new NodeReport.Lag(Map.of(), 0, 0),
                 List.of(),
                 Set.of(),
+                null,
                 null,
                 null,
                 -90,

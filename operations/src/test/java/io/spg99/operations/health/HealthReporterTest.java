@@ -72,6 +72,7 @@ class HealthReporterTest {
                 Set.of(),
                 null,
                 null,
+                null,
                 0,
                 NodeReport.Keys.NONE);
 

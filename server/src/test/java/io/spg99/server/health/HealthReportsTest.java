@@ -82,6 +82,7 @@ class HealthReportsTest {
                 Set.of(),
                 null,
                 null,
+                null,
                 0,
                 NodeReport.Keys.NONE));
     }

@@ -50,6 +50,7 @@ class RepeatedOptionsTest {
                         "--ignore-roles",
                         "--preload-libraries",
                         "--remove-claim",
+                        "--remove-label",
                         "--roles"),
                 lists);
     }

@@ -9,6 +9,7 @@ import static io.spg99.settings.SettingGroup.COMPUTE;
 import static io.spg99.settings.SettingGroup.CONNECTIONS;
 import static io.spg99.settings.SettingGroup.DELETION;
 import static io.spg99.settings.SettingGroup.LIMITS;
+import static io.spg99.settings.SettingGroup.OTHER;
 import static io.spg99.settings.SettingGroup.POSTGRES;
 import static io.spg99.settings.SettingGroup.REPLICATION;
 import static io.spg99.settings.ValueType.Choice.PROFILE;
@@ -182,7 +183,13 @@ public enum DatabaseSetting {
             LibraryNames.NONE,
             "The libraries that the server preloads, with commas; or none.",
             INHERITED,
-            new WidensAccess("changes what the server runs and logs"));
+            new WidensAccess("changes what the server runs and logs")),
+    LABELS(
+            OTHER,
+            new Labels.Type(),
+            Labels.NONE_TEXT,
+            "Labels by which lists select it, such as plan=pro. A branch inherits none.",
+            new OldestFormat(18));
 
     /** This value resets any setting to the value of a new database. */
     public static final String RESET = "default";

@@ -14,6 +14,8 @@ public enum SettingGroup {
     POSTGRES,
     /** The servers and consumers that follow the writer. */
     REPLICATION,
+    /** What does not affect how the database runs. */
+    OTHER,
     /** A wrong value can delete the database or its history, so the Console sets these apart. */
     DELETION;
 

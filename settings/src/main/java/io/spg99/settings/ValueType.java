@@ -35,7 +35,7 @@ public interface ValueType {
         return Optional.empty();
     }
 
-    /** Returns the string, boolean, number or list that the API shows for a value. Empty is JSON's null. */
+    /** Returns the string, boolean, number, list or map that the API shows for a value. Empty is JSON's null. */
     default Optional<?> json(String value) {
         return Optional.of(value);
     }

@@ -20,6 +20,7 @@ import io.spg99.catalog.role.SharedRoleRows;
 import io.spg99.catalog.sql.CatalogConflict;
 import io.spg99.catalog.sql.CatalogLimit;
 import io.spg99.catalog.sql.CatalogSql;
+import io.spg99.catalog.sql.LabelFilter;
 import io.spg99.catalog.sql.RowPage;
 import io.spg99.catalog.sql.SqlConditions;
 import io.spg99.catalog.sql.Tallies;
@@ -38,6 +39,7 @@ import io.spg99.lifecycle.view.FeedReport;
 import io.spg99.lifecycle.view.HistoryView;
 import io.spg99.lifecycle.view.OperationReport;
 import io.spg99.lifecycle.view.StateChange;
+import io.spg99.settings.Labels;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Clock;
@@ -196,9 +198,11 @@ public final class DatabaseRows {
             Optional<Lifecycle> state,
             Optional<String> parent,
             Optional<ApiKey> branchKey,
+            Labels labels,
             int limit,
             long offset) {
         SqlConditions wanted = new SqlConditions().and("d.tenant_id = ?", tenantId);
+        LabelFilter.addTo(wanted, labels);
         state.ifPresent(shown -> wanted.and(ImportRows.hasState(shown), shown.word()));
         wanted.andIfPresent("""
                 ? IN (coalesce(d.view ->> 'parent_id', d.spec #>> '{from,source,databaseId}'),
@@ -207,7 +211,10 @@ public final class DatabaseRows {
                 "d.id IN (SELECT database_id FROM catalog.key_branch WHERE key_name = ? AND parent_id = ?)",
                 key.name(),
                 key.parent().map(ApiKey.Parent::id).orElse("")));
-        String select = DatabaseRow.SELECT_LISTED + wanted.where() + " ORDER BY d.created_at, d.id LIMIT ? OFFSET ?";
+        // Only the IDs are sorted, because the rows are wide.
+        String order = " ORDER BY d.created_at, d.id";
+        String select = DatabaseRow.SELECT + "WHERE d.id = ANY (ARRAY(SELECT d.id FROM catalog.listed_database d"
+                + wanted.where() + order + " LIMIT ? OFFSET ?))" + order;
         String count = "SELECT count(*) FROM catalog.listed_database d" + wanted.where();
         boolean all = wanted.values().length == 1;
         return sql.ofTenant(tenantId)

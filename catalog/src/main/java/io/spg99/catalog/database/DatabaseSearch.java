@@ -3,10 +3,12 @@ package io.spg99.catalog.database;
 import static io.spg99.catalog.sql.Queries.queryPlannedEachTime;
 
 import io.spg99.catalog.sql.CatalogSql;
+import io.spg99.catalog.sql.LabelFilter;
 import io.spg99.catalog.sql.Queries;
 import io.spg99.catalog.sql.SqlConditions;
 import io.spg99.catalog.sql.Tallies;
 import io.spg99.lifecycle.database.Lifecycle;
+import io.spg99.settings.Labels;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Arrays;
@@ -60,6 +62,7 @@ public final class DatabaseSearch {
     public record Question(
             Optional<String> tenantId,
             String text,
+            Labels labels,
             Optional<Lifecycle> state,
             Order order,
             boolean descending,
@@ -111,7 +114,7 @@ public final class DatabaseSearch {
     }
 
     private static SqlConditions matching(Question question) {
-        return new SqlConditions()
+        return LabelFilter.addTo(new SqlConditions(), question.labels())
                 .andIfPresent("d.tenant_id = ?", question.tenantId())
                 .andIfPresent(
                         "(strpos(lower(" + TENANT_NAME + " || '/' || d.name), lower(?)) > 0 OR d.id = ?)",
@@ -145,7 +148,7 @@ public final class DatabaseSearch {
 
     /** Without a search, the stopped databases are not counted. Their number is the tally minus all others. */
     private static SortedMap<String, Long> states(Connection connection, Question question) throws SQLException {
-        boolean all = question.text().isEmpty();
+        boolean all = question.text().isEmpty() && question.labels().isEmpty();
         SqlConditions wanted = all ? matching(question).and(ImportRows.MAY_NOT_BE_STOPPED) : matching(question);
         String counted = "SELECT " + ImportRows.SHOWN_STATE + " AS shown, count(*) AS amount"
                 + " FROM catalog.listed_database d" + wanted.where() + " GROUP BY 1";

@@ -10,6 +10,7 @@ import static io.spg99.catalog.sql.Queries.updateUnique;
 import io.spg99.catalog.sql.CatalogConflict;
 import io.spg99.catalog.sql.CatalogLimit;
 import io.spg99.catalog.sql.CatalogSql;
+import io.spg99.catalog.sql.LabelFilter;
 import io.spg99.catalog.sql.Queries;
 import io.spg99.catalog.sql.RowPage;
 import io.spg99.catalog.sql.SqlConditions;
@@ -20,6 +21,7 @@ import io.spg99.catalog.tenant.Tenant;
 import io.spg99.catalog.tenant.TenantRows;
 import io.spg99.catalog.usage.UsageRows;
 import io.spg99.lifecycle.model.DatabaseSpec;
+import io.spg99.settings.Labels;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Instant;
@@ -77,7 +79,12 @@ public final class DeletedRows {
 
     /** Lists the databases that can be undeleted, the last deleted first. */
     public CompletionStage<RowPage<DatabaseRow>> list(Filter filter, int limit, long offset) {
-        SqlConditions wanted = new SqlConditions()
+        return list(filter, Labels.NONE, limit, offset);
+    }
+
+    /** Lists only those that have all these labels. */
+    public CompletionStage<RowPage<DatabaseRow>> list(Filter filter, Labels labels, int limit, long offset) {
+        SqlConditions wanted = LabelFilter.addTo(new SqlConditions(), labels)
                 .and("d.name IS NULL AND d.view ->> 'purge_at' IS NOT NULL")
                 .andIfPresent("d.tenant_id = ?", filter.tenantId())
                 .andIfPresent("? IN (d.spec ->> 'tenant', d.tenant_id)", filter.tenant())

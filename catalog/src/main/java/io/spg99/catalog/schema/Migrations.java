@@ -69,7 +69,8 @@ public final class Migrations {
             "clock.sql",
             "revoked-certificates.sql",
             "kept-logins.sql",
-            "login-roles.sql");
+            "login-roles.sql",
+            "labels.sql");
 
     /** The number of each of the first scripts is also a version of the catalog, by which earlier releases know it. */
     private static final int NUMBERED = 9;

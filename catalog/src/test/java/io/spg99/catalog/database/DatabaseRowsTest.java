@@ -17,6 +17,7 @@ import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.view.FeedReport;
 import io.spg99.lifecycle.view.OperationReport;
 import io.spg99.lifecycle.view.StateChange;
+import io.spg99.settings.Labels;
 import io.spg99.testrules.Slow;
 import java.sql.Connection;
 import java.sql.DriverManager;
@@ -151,6 +152,7 @@ class DatabaseRowsTest extends CatalogTestBase {
                                         Optional.of(Lifecycle.BOOTING),
                                         Optional.empty(),
                                         Optional.empty(),
+                                        Labels.NONE,
                                         100,
                                         0))
                         .total());
@@ -168,14 +170,29 @@ class DatabaseRowsTest extends CatalogTestBase {
         assertInstanceOf(CatalogConflict.class, failure(addDatabase(catalog.databases(), spec(tenant, "app1"))));
         get(addDatabase(catalog.databases(), spec(other, "app1")));
         RowPage<DatabaseRow> stopped = get(catalog.databases()
-                .list(tenant.id(), Optional.of(Lifecycle.STOPPED), Optional.empty(), Optional.empty(), 2, 2));
+                .list(
+                        tenant.id(),
+                        Optional.of(Lifecycle.STOPPED),
+                        Optional.empty(),
+                        Optional.empty(),
+                        Labels.NONE,
+                        2,
+                        2));
         assertEquals(3, stopped.total());
         assertEquals(
                 List.of("app2"),
                 stopped.items().stream().map(row -> row.spec().name()).toList());
         assertEquals(
                 5,
-                get(catalog.databases().list(tenant.id(), Optional.empty(), Optional.empty(), Optional.empty(), 20, 0))
+                get(catalog.databases()
+                                .list(
+                                        tenant.id(),
+                                        Optional.empty(),
+                                        Optional.empty(),
+                                        Optional.empty(),
+                                        Labels.NONE,
+                                        20,
+                                        0))
                         .items()
                         .size());
     }

@@ -29,6 +29,7 @@ import io.spg99.lifecycle.model.Tunables;
 import io.spg99.lifecycle.view.DatabaseView;
 import io.spg99.lifecycle.view.OperationReport;
 import io.spg99.postgres.wal.SafekeeperGroup;
+import io.spg99.settings.Labels;
 import io.spg99.testrules.Ci;
 import io.spg99.testrules.Rounds;
 import io.spg99.testrules.Slow;
@@ -156,7 +157,8 @@ class ManyDatabasesTest {
 
     private static CompletionStage<DatabaseSearch.Found> search(
             Optional<String> tenantId, Optional<Lifecycle> state, Order order, boolean descending) {
-        return catalog.search().find(new DatabaseSearch.Question(tenantId, "", state, order, descending, PAGE, 0));
+        return catalog.search()
+                .find(new DatabaseSearch.Question(tenantId, "", Labels.NONE, state, order, descending, PAGE, 0));
     }
 
     private static Map<String, Supplier<CompletionStage<?>>> work() {
@@ -195,16 +197,20 @@ class ManyDatabasesTest {
         work.put(
                 "all by load",
                 () -> catalog.search()
-                        .findWithAllAwake(new DatabaseSearch.Question(all, "", any, Order.TENANT, false, PAGE, 0)));
+                        .findWithAllAwake(
+                                new DatabaseSearch.Question(all, "", Labels.NONE, any, Order.TENANT, false, PAGE, 0)));
         work.put(
                 "one tenant's by load",
                 () -> catalog.search()
-                        .findWithAllAwake(new DatabaseSearch.Question(one, "", any, Order.TENANT, false, PAGE, 0)));
+                        .findWithAllAwake(
+                                new DatabaseSearch.Question(one, "", Labels.NONE, any, Order.TENANT, false, PAGE, 0)));
         work.put("the stopped ones", () -> search(all, Optional.of(Lifecycle.STOPPED), Order.TENANT, false));
-        work.put("a tenant's list", () -> databases.list(large.id(), any, Optional.empty(), Optional.empty(), PAGE, 0));
+        work.put(
+                "a tenant's list",
+                () -> databases.list(large.id(), any, Optional.empty(), Optional.empty(), Labels.NONE, PAGE, 0));
         work.put(
                 "a tenant's ready ones",
-                () -> databases.list(large.id(), ready, Optional.empty(), Optional.empty(), PAGE, 0));
+                () -> databases.list(large.id(), ready, Optional.empty(), Optional.empty(), Labels.NONE, PAGE, 0));
         work.put("tenants", () -> catalog.tenants().list(all, PAGE, 0));
         work.put("deleted", () -> catalog.deleted().list(new DeletedRows.Filter(all, all, all, all), PAGE, 0));
         work.put("builds", databases::builds);
@@ -299,7 +305,15 @@ class ManyDatabasesTest {
                         .states());
         assertEquals(
                 DATABASES / 2,
-                get(catalog.databases().list(large.id(), Optional.empty(), Optional.empty(), Optional.empty(), PAGE, 0))
+                get(catalog.databases()
+                                .list(
+                                        large.id(),
+                                        Optional.empty(),
+                                        Optional.empty(),
+                                        Optional.empty(),
+                                        Labels.NONE,
+                                        PAGE,
+                                        0))
                         .total());
         assertEquals(
                 TENANTS + 1,
@@ -352,7 +366,8 @@ class ManyDatabasesTest {
             assertEquals(1, get(earlier.tenants().list(Optional.empty(), 0, 0)).total());
             assertEquals(
                     3,
-                    get(earlier.databases().list("t", Optional.empty(), Optional.empty(), Optional.empty(), 0, 0))
+                    get(earlier.databases()
+                                    .list("t", Optional.empty(), Optional.empty(), Optional.empty(), Labels.NONE, 0, 0))
                             .total());
             assertEquals(Map.of(SafekeeperGroup.FIRST, 3L), get(earlier.groups().counts()));
             assertEquals(Set.of("bundled"), get(earlier.databases().builds()));

@@ -11,6 +11,7 @@ import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.database.Databases;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.view.OperationReport;
+import io.spg99.settings.Labels;
 import io.spg99.testrules.Slow;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;
@@ -94,7 +95,15 @@ class ReconcilerTest extends CatalogTestBase {
         assertTrue(get(catalog.tenants().find("going")).isEmpty());
         assertEquals(
                 3,
-                get(catalog.databases().list(tenant.id(), Optional.empty(), Optional.empty(), Optional.empty(), 20, 0))
+                get(catalog.databases()
+                                .list(
+                                        tenant.id(),
+                                        Optional.empty(),
+                                        Optional.empty(),
+                                        Optional.empty(),
+                                        Labels.NONE,
+                                        20,
+                                        0))
                         .total());
     }
 }

@@ -256,6 +256,9 @@ public final class Api {
     }
 
     public Failure failure(String path, Answer answer) {
+        if (Refusals.lacksLabels(path, answer)) {
+            return Failure.failed(server.url() + " does not know labels: upgrade it to 0.7.0 or later");
+        }
         String message = Refusals.reworded(command, answer.json().get("details"), message(answer));
         return switch (answer.status()) {
             case HttpURLConnection.HTTP_UNAUTHORIZED ->

@@ -38,6 +38,8 @@ public final class Refusals {
             List.of("--can"),
             "claims",
             List.of("--claim"),
+            "labels",
+            List.of("--label"),
             "profile",
             List.of(),
             "search",
@@ -57,6 +59,18 @@ public final class Refusals {
     public static boolean isUnknownField(Api.Answer answer, String field) {
         Json details = answer.json().get("details");
         return details.isTrue("unknown") && details.text("field").equals(field);
+    }
+
+    /**
+     * Returns true if a server from before labels has refused them. Only the message of its answer to an unknown query
+     * parameter says what it is.
+     */
+    static boolean lacksLabels(String path, Api.Answer answer) {
+        String message = answer.json().text("message");
+        return isUnknownField(answer, "labels")
+                || (path.matches(".*[?&]label=.*")
+                        && message.startsWith("unknown query parameter")
+                        && !message.contains("label"));
     }
 
     /** Returns the message of a request that was refused, in the terms of {@code command}. */

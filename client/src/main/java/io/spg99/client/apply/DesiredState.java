@@ -8,6 +8,7 @@ import io.spg99.client.io.TextInput;
 import io.spg99.client.option.PostgresOptions;
 import io.spg99.client.option.SettingValues;
 import io.spg99.settings.DatabaseSetting;
+import io.spg99.settings.Labels;
 import io.spg99.settings.ValueType;
 import java.io.IOException;
 import java.io.StringReader;
@@ -17,6 +18,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.regex.Pattern;
 import org.yaml.snakeyaml.Yaml;
 import org.yaml.snakeyaml.error.MarkedYAMLException;
@@ -297,6 +300,9 @@ public record DesiredState(List<Tenant> tenants, Optional<List<DesiredGrant>> gr
             }
             return Json.NULL;
         }
+        if (setting == DatabaseSetting.LABELS && node instanceof MappingNode map) {
+            return labels(map);
+        }
         String text = node instanceof SequenceNode list
                 ? setting.type()
                         .join(list.getValue().stream().map(DesiredState::text).toList())
@@ -305,6 +311,23 @@ public record DesiredState(List<Tenant> tenants, Optional<List<DesiredGrant>> gr
         String complaint =
                 "%s must be %s, not '%s'".formatted(setting.field(), SettingValues.rule(setting, text), text);
         return SettingValues.parse(setting, text).orElseThrow(() -> wrong(line(node), complaint));
+    }
+
+    /** The map is the database's whole set of labels, so that removing a line from the file removes its label. */
+    private static Json labels(MappingNode map) {
+        SortedMap<String, String> pairs = new TreeMap<>();
+        for (NodeTuple pair : map.getValue()) {
+            String name = text(pair.getKeyNode());
+            Node value = pair.getValueNode();
+            if (pairs.put(name, isNothing(value) ? "" : text(value)) != null) {
+                throw wrong(line(pair.getKeyNode()), "the label %s is given twice".formatted(name));
+            }
+        }
+        try {
+            return Json.of(new Labels(pairs).text());
+        } catch (Labels.Invalid e) {
+            throw wrong(line(map), e.reason());
+        }
     }
 
     /** Returns the fields of a mapping, which must be known and unique. A plain name or an empty node has none. */

@@ -117,7 +117,7 @@ final class SettingsChange {
     }
 
     private String before(String field, String wanted) {
-        String stored = found.text(field);
+        String stored = SettingValues.textIn(found, field);
         if (field.equals("size") && sent.containsKey(field)) {
             // The stored size may be right while the database has another profile.
             boolean failed = found.text("scale_state").equals("FAILED");

@@ -10,8 +10,11 @@ public final class SettingNames {
 
     public static String option(DatabaseSetting setting) {
         // Keys and restore points have an option of the same name.
-        return setting == DatabaseSetting.EXPIRES_AT
-                ? "--expires"
+        if (setting == DatabaseSetting.EXPIRES_AT) {
+            return "--expires";
+        }
+        return setting == DatabaseSetting.LABELS
+                ? "--label"
                 : "--" + setting.field().replace('_', '-');
     }
 

@@ -3,6 +3,7 @@ package io.spg99.client.database;
 import io.spg99.client.api.Api;
 import io.spg99.client.command.Call;
 import io.spg99.client.io.Json;
+import io.spg99.client.option.LabelSelector;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -13,6 +14,20 @@ public final class DatabaseListing {
     private DatabaseListing() {}
 
     public static List<Json> databases(Call call, Optional<String> state) {
+        LabelSelector labels = LabelSelector.of(call);
+        if (!labels.isEmpty()) {
+            // One list for all tenants asks the catalog once, however many tenants there are.
+            String path = call.argumentOrTenant()
+                    .map(tenant -> Api.path("v2", "tenants", tenant, "dbs"))
+                    .orElse("/v2/dbs?sort=created_at");
+            List<Json> found = new ArrayList<>();
+            call.api().forEach(labels.addTo(path), database -> {
+                if (labels.matches(database) && state.stream().allMatch(database.text("state")::equals)) {
+                    found.add(database);
+                }
+            });
+            return found;
+        }
         List<String> tenants = call.argumentOrTenant()
                 .map(List::of)
                 .orElseGet(() -> call.api().all("/v2/tenants").stream()

@@ -6,6 +6,7 @@ import io.spg99.client.command.Call;
 import io.spg99.client.io.Json;
 import io.spg99.client.io.Output;
 import io.spg99.client.option.HistoryRetention;
+import io.spg99.client.option.LabelOptions;
 import io.spg99.client.option.PointSchedules;
 import io.spg99.client.option.PostgresOptions;
 import io.spg99.settings.DatabaseSetting;
@@ -21,6 +22,7 @@ public final class DatabaseSummary {
             "state",
             "restoring",
             "import",
+            LabelOptions.FIELD,
             "last_error",
             "held_back",
             "point_overdue",
@@ -79,7 +81,7 @@ public final class DatabaseSummary {
         database.fields().forEach((field, value) -> {
             if (!summary.has(field)
                     && !List.of(BroughtBackText.FIELD, "slots", AWAKE_BECAUSE).contains(field)) {
-                details.with(field, value);
+                details.with(field, shown(database, field));
             }
         });
         output.one(summary);
@@ -107,7 +109,7 @@ public final class DatabaseSummary {
     public static Json summary(Json database) {
         Json summary = Json.object();
         for (String field : FIELDS) {
-            Json value = database.get(field);
+            Json value = shown(database, field);
             if (!value.isNull() && matters(database, field)) {
                 boolean isSize = field.equals("size") || field.endsWith("_profile");
                 summary.with(field, isSize ? Json.of(Size.described(value.text())) : value);
@@ -123,6 +125,11 @@ public final class DatabaseSummary {
             }
         }
         return summary;
+    }
+
+    private static Json shown(Json database, String field) {
+        Json value = database.get(field);
+        return field.equals(LabelOptions.FIELD) ? LabelOptions.cell(value) : value;
     }
 
     private static boolean matters(Json database, String field) {

@@ -4,6 +4,7 @@ import io.spg99.client.io.Cells;
 import io.spg99.client.io.Json;
 import io.spg99.client.io.Output;
 import io.spg99.client.option.HistoryRetention;
+import io.spg99.client.option.LabelOptions;
 import io.spg99.client.option.PostgresOptions;
 import java.time.Duration;
 import java.time.Instant;
@@ -27,6 +28,8 @@ public final class DatabaseTable {
             "STORAGE=storage_bytes",
             "LAST USED=last_used_at");
 
+    public static final String LABELS = "LABELS=" + LabelOptions.FIELD;
+
     private static final List<String> OPTIONAL_COLUMNS = List.of(
             "HISTORY=history_bytes",
             "RETENTION=" + HistoryRetention.FIELD,
@@ -34,7 +37,8 @@ public final class DatabaseTable {
             "PARENT=parent",
             "EXPIRES=expires_at",
             "IMPORT=import_status",
-            "POSTGRES=" + PostgresOptions.VERSION);
+            "POSTGRES=" + PostgresOptions.VERSION,
+            LABELS);
 
     /** The last columns are left out if long names need the room. */
     private static final List<String> SHORT_COLUMNS = List.of(
@@ -45,13 +49,15 @@ public final class DatabaseTable {
             "STORAGE=storage_bytes",
             "CLIENTS=active_connections",
             "LAST USED=last_use",
-            "PARENT=parent");
+            "PARENT=parent",
+            LABELS);
 
     private DatabaseTable() {}
 
     public static void printWide(Output output, List<Json> databases) {
         if (output.isTable()) {
             databases.forEach(database -> database.with("import_status", Cells.importStatus(database.get("import"))));
+            databases.forEach(DatabaseTable::showLabels);
         }
         output.list(
                 databases,
@@ -61,7 +67,8 @@ public final class DatabaseTable {
 
     public static void printShort(Output output, List<Json> databases, Instant now) {
         List<Json> rows = databases.stream()
-                .map(database -> database.with("shown_state", state(database))
+                .map(database -> showLabels(database)
+                        .with("shown_state", state(database))
                         .with("last_use", relative(database.get("last_used_at"), now))
                         .with(
                                 "expiry",
@@ -72,8 +79,13 @@ public final class DatabaseTable {
         output.listNarrow(rows, used(SHORT_COLUMNS, rows).toList());
     }
 
+    /** Replaces the database's object of labels with its text. */
+    public static Json showLabels(Json database) {
+        return database.with(LabelOptions.FIELD, LabelOptions.cell(database.get(LabelOptions.FIELD)));
+    }
+
     /** Leaves out the columns in which no database has a value. */
-    private static Stream<String> used(List<String> columns, List<Json> databases) {
+    public static Stream<String> used(List<String> columns, List<Json> databases) {
         return columns.stream()
                 .filter(column -> databases.stream()
                         .anyMatch(database -> !database.at(column.substring(column.indexOf('=') + 1))

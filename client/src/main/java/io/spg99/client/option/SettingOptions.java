@@ -50,6 +50,10 @@ public final class SettingOptions {
     public static Json read(Call call) {
         Json body = Json.object();
         for (DatabaseSetting setting : DatabaseSetting.ALL) {
+            if (setting == DatabaseSetting.LABELS) {
+                LabelOptions.read(call).ifPresent(labels -> body.with(setting.field(), labels));
+                continue;
+            }
             call.value(SettingNames.option(setting))
                     .filter(text -> setting != DatabaseSetting.JOBS
                             || !call.command().name().equals("db import"))

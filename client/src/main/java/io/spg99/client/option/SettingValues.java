@@ -38,12 +38,23 @@ public final class SettingValues {
 
     /** @param value a canonical text */
     static Json json(DatabaseSetting setting, String value) {
+        if (setting == DatabaseSetting.LABELS) {
+            // A text replaces all labels, while an object would keep the others.
+            return Json.of(value);
+        }
         return setting.type()
                 .json(value)
                 .map(json -> json instanceof List<?> items
                         ? Json.list(items.stream().map(Json::of).toList())
                         : Json.of(json))
                 .orElse(Json.NULL);
+    }
+
+    /** Returns the text of a database's setting, which can be compared with that of a parsed value. */
+    public static String textIn(Json database, String field) {
+        return field.equals(LabelOptions.FIELD)
+                ? orDefault(DatabaseSetting.LABELS, LabelOptions.text(database.get(field)))
+                : database.text(field);
     }
 
     /** @param text the {@link Json#text} of a value */

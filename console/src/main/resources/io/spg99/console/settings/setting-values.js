@@ -14,7 +14,7 @@ const GROUPS = ['compute', 'connections', 'limits', 'postgres', 'replication', '
 const FIRST = ['size', 'autoscale', 'min_profile', 'max_profile', 'standby', 'replicas', 'jobs', 'preload_libraries', 'protected'];
 
 /** For these settings, null would change nothing. @type {Record<string, string | string[]>} */
-const EMPTY = { preload_libraries: [], point_schedule: 'none' };
+const EMPTY = { preload_libraries: [], point_schedule: 'none', labels: 'none' };
 
 /** @type {[string, number][]} */
 const UNITS = ['k', 'M', 'G', 'T'].flatMap((prefix, i) => [
@@ -50,6 +50,11 @@ export function fieldValue(database, { name, form }) {
   }
   if (name === 'point_schedule' && value === 'none') {
     return '';
+  }
+  if (name === 'labels') {
+    return Object.entries(value ?? {})
+      .map((pair) => pair.join('='))
+      .join(', ');
   }
   if (database[`${name}_chosen`] === false) {
     return DEFAULT;

@@ -179,6 +179,7 @@ export default {
   protected: 'Protected from deletion and reset',
   locale: 'Sort order',
   lc_ctype: 'Letters (LC_CTYPE)',
+  labels: 'Labels',
   preload_libraries: 'Preload libraries',
   history: 'History',
   history_retention: 'History retention',

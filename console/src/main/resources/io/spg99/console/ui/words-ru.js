@@ -178,6 +178,7 @@ export default {
   protected: 'Защита от удаления и сброса',
   locale: 'Порядок сортировки',
   lc_ctype: 'Буквы (LC_CTYPE)',
+  labels: 'Метки',
   preload_libraries: 'Библиотеки',
   pool_mode: 'Режим пула',
   history: 'История',

@@ -57,7 +57,7 @@ final class AuditFields {
     }
 
     private static Field accepted(String name, JsonNode value) {
-        if (name.equals("claims") && value.isObject()) {
+        if ((name.equals("claims") || name.equals(DatabaseSetting.LABELS.field())) && value.isObject()) {
             return new Field(name, Optional.of(clean(value.toString())));
         }
         if (value.isObject() || !(value.isBoolean() || SHOWN.contains(name) || isSqlAccess(name, value))) {

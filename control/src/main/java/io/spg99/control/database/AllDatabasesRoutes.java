@@ -29,7 +29,7 @@ public record AllDatabasesRoutes(DatabaseSearch search, LiveViews live, DeletedD
 
     public List<Route> routes() {
         return List.of(Route.get("/v2/dbs", this::list)
-                .query("search", "state", "sort", DeletedDatabases.DELETED, "limit", "offset"));
+                .query("search", ApiRequest.LABEL, "state", "sort", DeletedDatabases.DELETED, "limit", "offset"));
     }
 
     private CompletionStage<HttpResponse> list(ApiRequest request) {
@@ -52,7 +52,14 @@ public record AllDatabasesRoutes(DatabaseSearch search, LiveViews live, DeletedD
                 .orElseThrow(() -> ApiError.parameter(
                         "sort", "must be one of " + ORDERS + ", with a leading minus for descending order"));
         DatabaseSearch.Question question = new DatabaseSearch.Question(
-                request.key().tenantId(), text, state, order, descending && load.isEmpty(), limit, offset);
+                request.key().tenantId(),
+                text,
+                request.labels(),
+                state,
+                order,
+                descending && load.isEmpty(),
+                limit,
+                offset);
         TextVisibility sight = request.sight();
         return load.map(field -> byLoad(sight, question, field, descending))
                 .orElseGet(() -> byCatalog(sight, question));

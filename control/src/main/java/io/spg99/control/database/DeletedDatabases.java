@@ -84,6 +84,7 @@ public record DeletedDatabases(
         long offset = request.offset();
         return deleted.list(
                         new DeletedRows.Filter(request.key().tenantId(), tenant, Optional.empty(), search),
+                        request.labels(),
                         limit,
                         offset)
                 .thenCompose(page -> json(page.items()).thenApply(items -> new RowPage<>(items, page.total())));

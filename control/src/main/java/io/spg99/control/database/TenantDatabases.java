@@ -13,6 +13,7 @@ import io.spg99.control.http.Responses;
 import io.spg99.control.rule.BranchSource;
 import io.spg99.control.rule.BranchSources;
 import io.spg99.lifecycle.database.Lifecycle;
+import io.spg99.settings.Labels;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -33,13 +34,14 @@ public record TenantDatabases(
             return deleted.ofTenant(request);
         }
         Optional<Lifecycle> state = state(request);
+        Labels labels = request.labels();
         int limit = request.limit();
         long offset = request.offset();
 
         Optional<ApiKey> branchKey = request.caller().filter(ApiKey::isBranchKey);
         return targets.tenant(request)
                 .thenCompose(tenant -> parentFilter(request, tenant)
-                        .thenCompose(parent -> rows.list(tenant.id(), state, parent, branchKey, limit, offset)))
+                        .thenCompose(parent -> rows.list(tenant.id(), state, parent, branchKey, labels, limit, offset)))
                 .thenCompose(page -> live.of(page.items())
                         .thenCompose(described -> live.items(described, request.sight()))
                         .thenApply(items -> Responses.page(new RowPage<>(items, page.total()), limit, offset)));

@@ -7,6 +7,7 @@ import io.spg99.control.rule.AuditTrail;
 import io.spg99.control.rule.Caller;
 import io.spg99.control.rule.DatabaseTarget;
 import io.spg99.lifecycle.model.ObjectName;
+import io.spg99.settings.Labels;
 import java.net.InetAddress;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
@@ -31,6 +32,9 @@ public record ApiRequest(
 
     static final int DEFAULT_LIMIT = 20;
     public static final int MAX_LIMIT = 500;
+
+    /** This query parameter is the only one that may be repeated. */
+    public static final String LABEL = "label";
 
     /** A request that the audit log records has its entry in this attribute. */
     public static final AttributeKey<AuditTrail> AUDIT = AttributeKey.create("audit-entry", AuditTrail.class);
@@ -114,6 +118,15 @@ public record ApiRequest(
             }
             return values.get(words.indexOf(text));
         });
+    }
+
+    /** Returns the labels that each listed database must have. */
+    public Labels labels() {
+        try {
+            return query(LABEL).map(Labels::parsePairs).orElse(Labels.NONE);
+        } catch (Labels.Invalid e) {
+            throw ApiError.parameter(LABEL, "is invalid: " + e.reason());
+        }
     }
 
     public int limit() {

@@ -138,7 +138,9 @@ public final class HttpApi {
             if (parameter.second().indexOf(0) >= 0) {
                 throw ApiError.parameter(name, "must not contain a NUL character");
             }
-            if (query.put(name, parameter.second()) != null) {
+            if (name.equals(ApiRequest.LABEL)) {
+                query.merge(name, parameter.second(), (earlier, later) -> earlier + "," + later);
+            } else if (query.put(name, parameter.second()) != null) {
                 throw ApiError.parameter(name, "is given twice");
             }
         }

@@ -6,6 +6,7 @@ import io.spg99.control.setting.AddressesField;
 import io.spg99.lifecycle.model.ApiJson;
 import io.spg99.settings.ByteLimit;
 import io.spg99.settings.DatabaseSetting;
+import io.spg99.settings.Labels;
 import io.spg99.settings.LibraryNames;
 import io.spg99.settings.Rule;
 import io.spg99.settings.ValueType;
@@ -48,6 +49,12 @@ final class SettingSchemas {
                 schema.putObject("items").put("type", "string");
                 yield schema.put("type", "array");
             }
+            case Labels.Type labels -> {
+                ObjectNode value = schema.putObject("additionalProperties").put("type", "string");
+                yield request
+                        ? schema.put("type", "object").set("additionalProperties", orNull(value))
+                        : schema.put("type", "object").put("maxProperties", Labels.MOST);
+            }
             case ByteLimit limit ->
                 request ? schema : schema.put("type", "integer").put("format", "int64");
             case ValueType.Expiry expiry -> request ? schema : schema.put("format", "date-time");
@@ -62,7 +69,11 @@ final class SettingSchemas {
     /** The default is only in this text, because a generated client sends a schema's default with every change. */
     private static String rules(DatabaseSetting setting) {
         StringBuilder text = new StringBuilder();
-        if (!(setting.type() instanceof ValueType.Flag)) {
+        if (setting.type() instanceof Labels.Type) {
+            text.append(" An object changes only the labels that it names, and null as a value removes one.")
+                    .append(" A string such as \"plan=pro,ring=canary\" replaces all. Names and values match ")
+                    .append(Labels.WORD + ", and a database has at most " + Labels.MOST + " labels.");
+        } else if (!(setting.type() instanceof ValueType.Flag)) {
             text.append(" It can be ").append(setting.type().rule()).append('.');
         }
         String value = setting.defaultValue();

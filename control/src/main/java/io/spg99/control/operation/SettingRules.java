@@ -22,6 +22,7 @@ import io.spg99.lifecycle.setting.Protection;
 import io.spg99.lifecycle.setting.StoredSettings;
 import io.spg99.lifecycle.view.DatabaseView;
 import io.spg99.settings.DatabaseSetting;
+import io.spg99.settings.Labels;
 import io.spg99.settings.LibraryNames;
 import io.spg99.settings.Rule.Guard;
 import io.spg99.settings.Rule.Trait;
@@ -96,7 +97,8 @@ record SettingRules(
     }
 
     private CompletionStage<Initial> initial(
-            Map<DatabaseSetting, String> named, Function<DatabaseSetting, String> unnamed) {
+            Map<DatabaseSetting, String> requested, Function<DatabaseSetting, String> unnamed) {
+        Map<DatabaseSetting, String> named = withAllLabels(requested, unnamed.apply(DatabaseSetting.LABELS));
         named.forEach((setting, value) -> {
             requireMayRaise(setting, unnamed.apply(setting), value);
             requireAllowedLibraries(setting, unnamed.apply(setting), value);
@@ -118,7 +120,8 @@ record SettingRules(
     }
 
     CompletionStage<SizeRules.Result> forChange(
-            Map<DatabaseSetting, String> named, DatabaseView view, List<String> addresses) {
+            Map<DatabaseSetting, String> requested, DatabaseView view, List<String> addresses) {
+        Map<DatabaseSetting, String> named = withAllLabels(requested, DatabaseSetting.LABELS.valueIn(view.more()));
         Tunables tunables = withoutPassedExpiry(view, with(StoredSettings.tunables(view), named));
         SizeRules.Result sized = new SizeRules(view.size(), view.targetProfile(), tunables).after(named);
         named.forEach((setting, value) -> {
@@ -134,6 +137,18 @@ record SettingRules(
         requireNoStrandedSlots(view, named);
         return requireFormats(named, setting -> StoredSettings.value(setting, view, addresses))
                 .thenApply(done -> sized);
+    }
+
+    /** A request may name only the labels that change. */
+    private static Map<DatabaseSetting, String> withAllLabels(Map<DatabaseSetting, String> requested, String before) {
+        Map<DatabaseSetting, String> named = new EnumMap<>(DatabaseSetting.class);
+        named.putAll(requested);
+        try {
+            named.computeIfPresent(DatabaseSetting.LABELS, (_, value) -> Labels.Type.after(before, value));
+        } catch (Labels.Invalid e) {
+            throw Refused.badField(DatabaseSetting.LABELS.field(), e.reason());
+        }
+        return named;
     }
 
     /** A subscription that cannot connect leaves its slot to fill the source's disk, and cannot drop that slot. */

@@ -3,6 +3,7 @@ package io.spg99.control.setting;
 import io.spg99.control.http.ApiError;
 import io.spg99.control.http.JsonBody;
 import io.spg99.settings.DatabaseSetting;
+import io.spg99.settings.Labels;
 import io.spg99.settings.LibraryNames;
 import io.spg99.settings.ValueType;
 import java.time.Instant;
@@ -38,6 +39,7 @@ public final class SettingFields {
             case ValueType.Flag flag -> body.bool(field).map(String::valueOf);
             case ValueType.Choice choice -> body.word(field, type::parse, choice.words());
             case ValueType.Addresses addresses -> AddressesField.read(body).map(ValueType.Addresses::format);
+            case Labels.Type labels -> LabelsField.read(body);
             case LibraryNames names ->
                 (body.tree().path(field).isArray() ? body.list(field).flatMap(names::join) : body.text(field))
                         .map(text ->

@@ -14,6 +14,7 @@ import io.spg99.lifecycle.model.IdleTimeout;
 import io.spg99.lifecycle.model.Profile;
 import io.spg99.lifecycle.model.Tunables;
 import io.spg99.lifecycle.view.DatabaseView;
+import io.spg99.settings.Labels;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -33,8 +34,8 @@ class LiveOrderTest {
     }
 
     private static List<String> names(Order order, boolean descending) {
-        DatabaseSearch.Question question =
-                new DatabaseSearch.Question(Optional.empty(), "", Optional.empty(), order, descending, 10, 0);
+        DatabaseSearch.Question question = new DatabaseSearch.Question(
+                Optional.empty(), "", Labels.NONE, Optional.empty(), order, descending, 10, 0);
         return LiveOrder.sort(PAGE.stream().map(Described::new).toList(), question).stream()
                 .map(one -> one.view().name())
                 .toList();

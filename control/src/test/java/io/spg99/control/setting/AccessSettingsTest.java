@@ -56,6 +56,8 @@ class AccessSettingsTest {
             case JOBS -> Optional.empty();
             // A standby admits no client.
             case STANDBY -> Optional.empty();
+            // No key, grant or login depends on a label.
+            case LABELS -> Optional.empty();
             case LOCALE, LC_CTYPE -> Optional.empty();
         };
     }

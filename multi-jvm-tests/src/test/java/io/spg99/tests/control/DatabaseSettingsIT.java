@@ -59,6 +59,7 @@ class DatabaseSettingsIT {
             case LOCALE -> "de-DE";
             case LC_CTYPE -> "C";
             case PRELOAD_LIBRARIES -> List.of("auto_explain");
+            case LABELS -> Map.of("plan", "pro");
         };
     }
 
@@ -185,8 +186,9 @@ class DatabaseSettingsIT {
         List<String> set = new ArrayList<>(List.of("db", "set", "demo/plain"));
         for (DatabaseSetting setting : DatabaseSetting.ALL) {
             if (!setting.is(Trait.FIXED)) {
-                set.add("--" + setting.field().replace("expires_at", "expires").replace('_', '-'));
-                set.add(sample(setting).toString().replaceAll("[\\[\\]]", ""));
+                String option = setting.field().replace("expires_at", "expires").replace("labels", "label");
+                set.add("--" + option.replace('_', '-'));
+                set.add(sample(setting).toString().replaceAll("[\\[\\]{}]", ""));
             }
         }
         client(dev, "", set);

@@ -19,6 +19,8 @@ import io.spg99.client.io.Json;
 import io.spg99.client.io.Output;
 import io.spg99.client.option.HistoryRetention;
 import io.spg99.client.option.IsolationSetting;
+import io.spg99.client.option.LabelOptions;
+import io.spg99.client.option.LabelSelector;
 import io.spg99.client.option.PointSchedules;
 import io.spg99.client.option.PostgresOptions;
 import io.spg99.client.option.SettingOptions;
@@ -43,11 +45,12 @@ public final class DatabaseCommands {
         return List.of(
                 Command.of("db list", "[TENANT]", "List all databases, or those of one tenant.", DatabaseCommands::list)
                         .option("--state STATE", "List only databases in this state, such as asleep, awake or error.")
+                        .option(LabelSelector.FORM, "Only the databases with this label. If repeated, all must match.")
                         .option("--tenant TENANT", "Only the databases of this tenant, like the argument.")
                         .option("--wide", "Print all columns on a terminal too, as a pipe gets them.")
                         .option("--deleted", "List the deleted databases that can be undeleted.")
                         .option("--watch", WATCH)
-                        .examples("", "acme --state ready", "--deleted"),
+                        .examples("", "acme --state ready", "--label plan=pro", "--deleted"),
                 SettingOptions.addTo(Watch.optional(PostgresOptions.addTo(
                                 Command.of(
                                         "db create",
@@ -68,6 +71,9 @@ public final class DatabaseCommands {
                                 "TENANT/DB",
                                 "Change settings; the value 'default' resets one. Clients stay connected.",
                                 DatabaseCommands::set)))
+                        .option(
+                                LabelOptions.REMOVE + " LIST",
+                                "Remove the labels with these names. --label none removes all.")
                         .option(
                                 "--postgres-build NAME",
                                 "Move it to a build of 'spg99 postgres list'. Clients wait meanwhile.")
@@ -117,7 +123,13 @@ public final class DatabaseCommands {
         }
         List<Json> found = DatabaseListing.databases(call, state);
         print(call, call.output(), found);
-        if (found.isEmpty()) {
+        if (found.isEmpty() && call.has(LabelSelector.OPTION)) {
+            call.say("No database on %s matches %s%s."
+                    .formatted(
+                            call.serverUrl(),
+                            LabelSelector.of(call),
+                            state.map(word -> " and has the state " + word).orElse("")));
+        } else if (found.isEmpty()) {
             String filter = state.map(word -> " has the state " + word).orElse("");
             call.say("No database on %s%s. 'spg99 db create TENANT/DB' creates one."
                     .formatted(call.serverUrl(), filter));

@@ -9,13 +9,16 @@ import io.spg99.client.command.transfer.FollowCommands;
 import io.spg99.client.command.transfer.ImportApi;
 import io.spg99.client.database.DatabaseListing;
 import io.spg99.client.database.DatabaseSummary;
+import io.spg99.client.database.DatabaseTable;
 import io.spg99.client.database.KeptDatabases;
 import io.spg99.client.io.Cells;
 import io.spg99.client.io.Failure;
 import io.spg99.client.io.Json;
+import io.spg99.client.option.LabelSelector;
 import io.spg99.settings.DatabaseSetting;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** {@code spg99 db delete}, {@code db undelete} and {@code db list --deleted}. */
 public final class DeletionCommands {
@@ -53,7 +56,11 @@ public final class DeletionCommands {
         String path = call.argumentOrTenant()
                 .map(tenant -> Api.path("v2", "tenants", tenant, "dbs"))
                 .orElse("/v2/dbs");
-        List<Json> found = call.api().all(Api.query(path, "deleted", "true"));
+        LabelSelector labels = LabelSelector.of(call);
+        List<Json> found = call.api().all(labels.addTo(Api.query(path, "deleted", "true"))).stream()
+                .filter(labels::matches)
+                .map(database -> call.output().isTable() ? DatabaseTable.showLabels(database) : database)
+                .toList();
         List<String> columns = List.of(
                 "DATABASE=tenant/name",
                 "DELETED=deleted_at",
@@ -64,10 +71,12 @@ public final class DeletionCommands {
             // Only the ID tells two deleted databases of one name apart.
             call.output().listNarrow(found, List.of(columns.get(0), columns.get(4), columns.get(1), columns.get(2)));
         } else {
-            call.printList(found, columns.toArray(String[]::new));
+            Stream<String> optional = DatabaseTable.used(List.of(DatabaseTable.LABELS), found);
+            call.printList(found, Stream.concat(columns.stream(), optional).toArray(String[]::new));
         }
         if (found.isEmpty()) {
-            call.say("No deleted database is kept on %s.".formatted(call.serverUrl()));
+            call.say("No deleted database%s is kept on %s."
+                    .formatted(labels.isEmpty() ? "" : " with " + labels, call.serverUrl()));
         }
     }
 

@@ -77,12 +77,11 @@ final class EachAccess {
     /** Gives the work the database's present name and fields, unless it was deleted since it was listed. */
     EachResult ifExists(Selected database, BiFunction<DatabaseName, Json, EachResult> work) {
         requireTimeLeft();
-        String path = database.name().listPath() + Api.path(database.id());
         Optional<Json> found = Watch.until(
                         call,
                         database.name().toString(),
                         Json.NULL,
-                        () -> patiently(() -> find(path)),
+                        () -> find(database),
                         now -> now.filter(EachAccess::isBeingCreated).isEmpty())
                 .filter(now -> !now.text("state").equals("deleting"));
         if (found.isEmpty()) {
@@ -124,6 +123,11 @@ final class EachAccess {
                                 .text("pg_user"),
                         List.of())
                 : EachLogins.of(Dsn.ofTenant(call, database)));
+    }
+
+    /** Asks the database itself, which does not wake it. */
+    Optional<Json> find(Selected database) {
+        return patiently(() -> find(database.path()));
     }
 
     /** A proxy can answer 404 while the platform is away, and that must not count as a deletion. */

@@ -19,7 +19,7 @@ final class EachInheritance {
     private EachInheritance() {}
 
     /** Returns empty if the branch needs a run, as its parent did. */
-    static Optional<EachResult> of(Selected branch, EachResult parent) {
+    static Optional<EachResult> of(Selected branch, EachResult parent, EachHistory history) {
         Json run = parent.details();
         boolean wasSkipped = run.get(EachProgram.LOGGED_IN).equals(Json.of(false));
         if ((!parent.isApplied() && parent.status() != Status.UNKNOWN) || wasSkipped) {
@@ -31,8 +31,10 @@ final class EachInheritance {
         }
         EachResult result = EachResult.of(branch, Status.SUCCEEDED).with(INHERITED, true);
         return Optional.of(
-                parent.isApplied() && (run.isTrue(INHERITED) || isAfter(branch, run))
-                        ? result.with(EachProgram.TIMELINE, branch.timelineId())
+                parent.isApplied()
+                                && (run.isTrue(INHERITED) || isAfter(branch, run))
+                                && history.continuesItsParent(branch)
+                        ? history.mark(result, branch)
                                 .with(
                                         "notes",
                                         Json.list(

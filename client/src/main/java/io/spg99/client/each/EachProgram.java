@@ -28,8 +28,6 @@ import java.util.function.Predicate;
 /** The task of {@code spg99 each -- PROGRAM}. */
 final class EachProgram implements EachTask {
 
-    static final String TIMELINE = "timeline_id";
-
     /** A result lacks this field if the run's login cannot be told from those of customers. */
     static final String LOGGED_IN = "logged_in";
 
@@ -42,6 +40,7 @@ final class EachProgram implements EachTask {
     private final UserProgram program;
     private final ProgramInput input;
     private final EachTemplates templates;
+    private final EachHistory history;
     private final Predicate<Selected> isTemplate;
 
     private final AtomicBoolean saidUnchecked = new AtomicBoolean();
@@ -60,6 +59,7 @@ final class EachProgram implements EachTask {
             EachAccess access,
             EachLauncher launcher,
             ProgramInput input,
+            EachHistory history,
             Predicate<Selected> isTemplate) {
         this.call = call;
         this.progress = progress;
@@ -68,6 +68,7 @@ final class EachProgram implements EachTask {
         this.program = launcher.find(call.program());
         this.input = input;
         this.templates = new EachTemplates(call, access);
+        this.history = history;
         this.isTemplate = isTemplate;
         this.mustConnect = !call.has("--allow-unconnected");
     }
@@ -113,12 +114,10 @@ final class EachProgram implements EachTask {
     /** A restore may have gone to a moment before or after the run. An upgrade and a move also change the timeline. */
     @Override
     public EachResult reconcile(EachResult recorded) {
-        String timeline = recorded.details().text(TIMELINE);
-        boolean isSame =
-                timeline.isEmpty() || timeline.equals(recorded.database().timelineId());
+        boolean isSame = history.isIntact(recorded);
         EachResult known = templates.reconcile(recorded, isSame);
         return known.isApplied() && !isSame
-                ? known.ended(Status.UNKNOWN, "it was restored, reset, upgraded or moved after its run")
+                ? known.ended(Status.UNKNOWN, "it was restored, reset, upgraded, moved or recovered after its run")
                 : known;
     }
 
@@ -150,10 +149,12 @@ final class EachProgram implements EachTask {
     public EachResult run(Selected database, DatabaseName name, Json fields, Consumer<EachResult> begins) {
         Launch launch = launcher.prepare(program, input, name, name);
         Function<Consumer<EachResult>, EachResult> run = record -> {
-            Instant started = access.now(name);
+            EachHistory.Start start = history.start(name);
+            Instant started = start.at();
             long began = System.nanoTime();
-            EachResult begun = withRestore(EachResult.of(database, Status.UNKNOWN), name, fields, started)
-                    .with(TIMELINE, fields.text(TIMELINE))
+            EachResult begun = history.mark(
+                            withRestore(EachResult.of(database, Status.UNKNOWN), name, fields, started),
+                            start.database())
                     .with("log", launch.log().toString());
             EachSessions before = access.patiently(() -> access.sessions(name));
             record.accept(begun);

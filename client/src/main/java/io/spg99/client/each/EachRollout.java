@@ -51,6 +51,7 @@ final class EachRollout {
     private final EachAccess access;
     private final EachLauncher launcher;
     private final ProgramInput input;
+    private final EachHistory history;
     private final EachTask task;
     private final Optional<UserProgram> check;
     private final EachSelection selection;
@@ -75,9 +76,10 @@ final class EachRollout {
         this.input = new ProgramInput(
                 standardInput(call.caller()), EachLauncher.temporaryDirectory(call.caller()), ProgramInput.PATIENCE);
         this.selection = new EachSelection(call);
+        this.history = new EachHistory(call, access);
         this.task = call.has("--upgrade-to")
                 ? new EachUpgrade(call, access)
-                : new EachProgram(call, progress, access, launcher, input, selection::isTemplate);
+                : new EachProgram(call, progress, access, launcher, input, history, selection::isTemplate);
         this.check = call.value("--check").map(command -> launcher.find(List.of("/bin/sh", "-c", command)));
         this.parallel = EachOptions.parallel(call);
         this.canariesLeft = EachOptions.number(call, "--canary", 0, 0);
@@ -178,12 +180,23 @@ final class EachRollout {
     /** The state file gets a success too, because a later restore of the parent changes nothing in the branch. */
     private Optional<EachResult> inherited(Selected branch, EachState state) {
         Optional<EachResult> result = selection
-                .withId(branch.parentId())
+                .parentOf(branch)
                 .map(parent -> known(parent, state))
-                .orElseGet(() -> state.earlier(Selected.of(Json.object().with("id", branch.parentId()))))
-                .flatMap(parent -> EachInheritance.of(branch, parent));
+                .orElseGet(() -> ofDeletedParent(branch, state))
+                .flatMap(parent -> EachInheritance.of(branch, parent, history));
         result.filter(found -> found.isApplied() && !call.has("--dry-run")).ifPresent(state::record);
         return result;
+    }
+
+    /** Nothing tells whether a purged parent was restored between its run and the branch's creation. */
+    private Optional<EachResult> ofDeletedParent(Selected branch, EachState state) {
+        return state.earlier(Selected.of(Json.object().with("id", branch.parentId())))
+                .map(run -> {
+                    boolean isIntact = access.patiently(() -> selection.deletedParentOf(branch))
+                            .filter(parent -> history.isIntact(new EachResult(parent, run.status(), run.details())))
+                            .isPresent();
+                    return run.isApplied() && !isIntact ? run.ended(Status.UNKNOWN, "") : run;
+                });
     }
 
     /** Returns why the command has ended early, unless the results of the originals say that. */

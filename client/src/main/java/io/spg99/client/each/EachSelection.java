@@ -43,6 +43,8 @@ final class EachSelection {
             DatabaseName name,
             String parentId,
             String timelineId,
+            int generation,
+            boolean restoring,
             String version,
             Optional<Instant> createdAt,
             Optional<Instant> branchedAt) {
@@ -53,12 +55,19 @@ final class EachSelection {
                     new DatabaseName(database.text("tenant"), database.text("name")),
                     database.text("parent_id"),
                     database.text("timeline_id"),
+                    (int) database.number("generation"),
+                    database.isTrue("restoring"),
                     database.text(PostgresOptions.VERSION),
                     time(database.get("created_at")),
                     time(database.get("branched_at")));
         }
 
-        private static Optional<Instant> time(Json field) {
+        /** Returns a path that still leads to it after a rename. */
+        String path() {
+            return name.listPath() + Api.path(id);
+        }
+
+        static Optional<Instant> time(Json field) {
             return field.isNull() ? Optional.empty() : Optional.of(Instant.parse(field.text()));
         }
     }
@@ -96,6 +105,9 @@ final class EachSelection {
 
     /** The databases that the listings have seen, by ID. */
     private final Map<String, Selected> listed = new HashMap<>();
+
+    /** The deleted databases by tenant and ID, of the tenants for which they were needed. */
+    private final Map<String, Map<String, Selected>> deleted = new HashMap<>();
 
     /** The IDs of the listed databases that have branches. */
     private final Set<String> parents = ConcurrentHashMap.newKeySet();
@@ -147,9 +159,22 @@ final class EachSelection {
         return Collections.unmodifiableMap(skipped);
     }
 
-    /** Returns empty for a database that was deleted before the command. */
-    Optional<Selected> withId(String id) {
-        return Optional.ofNullable(listed.get(id));
+    /** Returns empty for a database that is no branch, or whose parent was deleted before the command. */
+    Optional<Selected> parentOf(Selected branch) {
+        return Optional.ofNullable(listed.get(branch.parentId()));
+    }
+
+    /** Returns a deleted parent as it was at its end, unless it was purged. */
+    Optional<Selected> deletedParentOf(Selected branch) {
+        Map<String, Selected> ofTenant = deleted.computeIfAbsent(branch.name().tenant(), tenant -> {
+            Map<String, Selected> found = new HashMap<>();
+            call.api()
+                    .forEach(
+                            Api.query(branch.name().listPath(), "deleted", "true"),
+                            database -> found.put(database.text("id"), Selected.of(database)));
+            return found;
+        });
+        return Optional.ofNullable(ofTenant.get(branch.parentId()));
     }
 
     /** A template has no branch before its first customer signs up. */

@@ -2,9 +2,11 @@ package io.spg99.client.each;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.spg99.client.io.Json;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** The run of each parent begins at {@link FakeCustomers#NOW}. */
@@ -21,6 +23,39 @@ class EachInheritanceTest extends EachFixture {
                 .with(
                         "branched_at",
                         Instant.parse(FakeCustomers.NOW).plus(fromStart).toString());
+    }
+
+    private void delete(String name) {
+        shop.deleted.add(shop.get(name));
+        shop.databases.remove(shop.get(name));
+    }
+
+    @Test
+    void aBranchHasNoSuccessFromADeletedParentThatMayHaveLostItsRun() throws IOException {
+        shop.databases.forEach(database -> database.with("timeline_id", "first"));
+        expect(0, shop.each("shop/* --state v.jsonl", "true"));
+        branch("new_of_restored", "a", AFTER);
+        branch("new_of_purged", "b", AFTER);
+        shop.get("a").with("timeline_id", "restored");
+        delete("a");
+        shop.databases.remove(shop.get("b"));
+
+        expect(1, shop.each("shop/new_* --state v.jsonl", "true"), "Databases: 2 with an unknown outcome.");
+    }
+
+    @Test
+    void aBranchHasNoSuccessFromItsParentOnceItHasOtherContents() throws IOException {
+        expect(0, shop.each("shop/a --state v.jsonl", "true"));
+        String restores = "[{\"kind\": \"upgrade\"}, {\"kind\": \"%s\", \"to_time\": \"%s\"}]";
+        List.of("new_refreshed", "new_replaced", "new_restored").forEach(name -> branch(name, "a", AFTER));
+        String moment = shop.get("new_refreshed").text("branched_at");
+        shop.get("new_refreshed").with("restores", Json.parse(restores.formatted("reset", moment)));
+        shop.get("new_replaced").with("restores", Json.parse(restores.formatted("reset", FakeCustomers.NOW)));
+        shop.get("new_restored").with("restores", Json.parse(restores.formatted("restore", moment)));
+
+        expect(0, shop.each("shop/new_* --state v.jsonl --retry --parallel 1", "true"), "Databases: 3 succeeded.");
+
+        assertEquals("a new_replaced new_restored", shop.runs());
     }
 
     @Test
@@ -42,7 +77,7 @@ class EachInheritanceTest extends EachFixture {
         expect(0, shop.each("shop/* --parallel 1 --state v.jsonl", "true"));
         branch("new_of_a", "a", AFTER);
         branch("new_of_b", "b", AFTER);
-        shop.databases.remove(shop.get("b"));
+        delete("b");
 
         expect(0, shop.each("shop/new_* --state v.jsonl", "true"), "Databases: 2 succeeded.");
         shop.get("a").with("timeline_id", "restored");

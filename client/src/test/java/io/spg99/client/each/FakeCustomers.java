@@ -45,6 +45,9 @@ final class FakeCustomers implements AutoCloseable {
     /** The databases and branches, oldest first. */
     final List<Json> databases = new CopyOnWriteArrayList<>();
 
+    /** The deleted databases whose data is kept. */
+    final List<Json> deleted = new CopyOnWriteArrayList<>();
+
     /** Each request as its method, and its path and query after that of the tenant's databases. */
     final List<String> requests = new CopyOnWriteArrayList<>();
 
@@ -67,6 +70,7 @@ final class FakeCustomers implements AutoCloseable {
         platform.answers.put(
                 "/v2/tenants/shop/credentials", good(200, Json.object().with("dsn_template", template)));
         platform.answers.put("/v2/ca.crt", new Api.Answer(200, CA));
+        recoveries(Json.of(0));
         Stream.of(names).forEach(this::add);
         environment.putAll(Map.of(
                 "SPG99_URL",
@@ -77,6 +81,11 @@ final class FakeCustomers implements AutoCloseable {
                 "/usr/bin:/bin",
                 "TMPDIR",
                 directory.toString()));
+    }
+
+    /** Sets how often the platform was recovered. A server before 0.7.0 does not say that. */
+    void recoveries(Json count) {
+        platform.answers.put("/v2/database-settings", good(200, Json.object().with("recoveries", count)));
     }
 
     Json add(String name) {
@@ -138,8 +147,8 @@ final class FakeCustomers implements AutoCloseable {
         String name = database.text("name");
         switch (action) {
             case "GET" -> {
-                boolean woken = lines("runs").contains(name);
-                return Json.parse(database.line()).with("generation", woken ? 2 : 1);
+                boolean woken = name.contains("_rehearsal_") && lines("runs").contains(name);
+                return woken ? Json.parse(database.line()).with("generation", 2) : database;
             }
             case "GET credentials" -> {
                 String password = database.isNull("parent") ? PASSWORD : Quoting.url(BRANCH_PASSWORD);
@@ -195,8 +204,9 @@ final class FakeCustomers implements AutoCloseable {
 
     private Api.Answer page(URI uri) {
         int offset = Integer.parseInt(uri.getQuery().replaceFirst(".*offset=", ""));
-        List<Json> items = databases.stream().skip(offset).limit(500).toList();
-        return good(200, Json.object().with("items", Json.list(items)).with("total", databases.size()));
+        List<Json> all = uri.getQuery().contains("deleted=true") ? deleted : databases;
+        List<Json> items = all.stream().skip(offset).limit(500).toList();
+        return good(200, Json.object().with("items", Json.list(items)).with("total", all.size()));
     }
 
     private Api.Answer branch(Json body) {

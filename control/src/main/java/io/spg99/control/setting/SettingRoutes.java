@@ -16,8 +16,11 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 
-/** Lists the settings of a database. The Console builds its form from them, and {@code apply} reads the defaults. */
-public record SettingRoutes(ApiSettings platform, ClusterNodes nodes) {
+/**
+ * Lists the settings of a database. The Console builds its form from them, and {@code apply} reads the defaults. Every
+ * key may read the answer, so it also has the facts about the platform that concern all databases.
+ */
+public record SettingRoutes(ApiSettings platform, ClusterNodes nodes, int recoveries) {
 
     public List<Route> routes() {
         return List.of(Route.get("/v2/database-settings", this::list).forBranchKeys());
@@ -32,7 +35,9 @@ public record SettingRoutes(ApiSettings platform, ClusterNodes nodes) {
                         PostgresChoice.VERSION,
                         platform.defaultVersion().number(),
                         "postgres_versions",
-                        installed.versions().stream().map(PostgresMajor::number).toList())));
+                        installed.versions().stream().map(PostgresMajor::number).toList(),
+                        "recoveries",
+                        recoveries)));
     }
 
     private Map<String, Object> describe(DatabaseSetting setting) {

@@ -282,7 +282,7 @@ final class ApiWiring {
                 new TimelineRoutes(node.unknownTimelines(), catalog.tenants(), settings, operations, answers).routes(),
                 new QueryRoutes(targets, catalog.statements(), node.databases()).routes(),
                 new ProfileRoutes(config).routes(),
-                new SettingRoutes(settings, node.nodes()).routes(),
+                new SettingRoutes(settings, node.nodes(), node.recoveries()).routes(),
                 new SubscriptionSourceRoutes(config).routes());
     }
 

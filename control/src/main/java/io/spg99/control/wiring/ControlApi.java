@@ -29,6 +29,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * @param admission      lets other machines join
  * @param meter          takes the egress of SQL over HTTP
  * @param apiMark        tells a Gateway that the API counts that egress
+ * @param recoveries     how often the platform was recovered from its bucket
  */
 public record ControlApi(
         Catalog catalog,
@@ -44,7 +45,8 @@ public record ControlApi(
         Optional<ApiMark> apiMark,
         Histories histories,
         Optional<KeyRotation> rotation,
-        Optional<UnknownTimelines> unknownTimelines) {
+        Optional<UnknownTimelines> unknownTimelines,
+        int recoveries) {
 
     /**
      * Serves the API until the port is closed. Fails with a {@link BindException} that names the address if that is not

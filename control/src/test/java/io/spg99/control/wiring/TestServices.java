@@ -80,7 +80,8 @@ public final class TestServices {
                     Optional.empty(),
                     databases,
                     Optional.empty(),
-                    Optional.empty());
+                    Optional.empty(),
+                    0);
         } catch (SQLException e) {
             throw new IllegalStateException(e);
         }

@@ -172,7 +172,8 @@ public final class ControlRole {
                 Optional.of(settings.secrets().apiMark()),
                 databases,
                 Optional.of(rotation),
-                Optional.of(unknownTimelines(catalog)));
+                Optional.of(unknownTimelines(catalog)),
+                settings.member().recovery());
         startApi(apiSettings(), services);
         Reconciler reconciler = new Reconciler(
                 catalog.databases(), catalog.subscribers(), catalog.sqlLogins(), catalog.apiKeys(), databases);

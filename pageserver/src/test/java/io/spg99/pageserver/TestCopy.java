@@ -14,9 +14,9 @@ import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Collectors;
 
 /** A copy of the bucket of {@link TestTimelines}, made by real passes. A timeline without commits stands for the catalog. */
 public final class TestCopy {
@@ -41,7 +41,7 @@ public final class TestCopy {
     public List<String> pass(List<StoredTimeline> databases, Duration delay) throws IOException {
         Path scratch = Files.createTempDirectory(timelines.root, "pass");
         CopyPass pass = new CopyPass(
-                        new CopyPass.Source(timelines.objects, catalog.timeline(), catalog, () -> false),
+                        new CopyPass.Source(timelines.objects, catalog.timeline(), catalog, () -> false, List::of),
                         objects,
                         new CopyPass.Settings(scratch, delay, 1, Clock.systemUTC()),
                         new CopyPass.Progress() {})
@@ -63,7 +63,7 @@ public final class TestCopy {
                 problems,
                 Set.of(),
                 Set.of(),
-                databases.stream().map(StoredTimeline::id).collect(Collectors.toSet()),
+                Map.of("all", databases.stream().map(StoredTimeline::id).toList()),
                 Optional.empty());
     }
 

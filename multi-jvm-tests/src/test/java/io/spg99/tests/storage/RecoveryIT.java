@@ -11,6 +11,9 @@ import io.spg99.base.file.FileTree;
 import io.spg99.harness.DevProcess;
 import io.spg99.harness.LiveTree;
 import io.spg99.harness.client.ApiClient;
+import io.spg99.postgres.wal.TimelineId;
+import io.spg99.snapshot.retention.PurgeMarks;
+import io.spg99.storage.object.LocalObjectStore;
 import io.spg99.testrules.Ci;
 import io.spg99.testrules.LongRunning;
 import io.spg99.testrules.Rounds;
@@ -32,7 +35,10 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import org.awaitility.Awaitility;
@@ -145,9 +151,7 @@ class RecoveryIT {
             sql(dev, "gone", "CREATE EXTENSION pg_cron; SELECT cron.schedule('0 0 29 2 *', 'SELECT 1')");
             BucketRecovery.awaitArchived(dev, "demo", "gone");
             assertEquals(202, dev.api().delete(DATABASES + "/gone?force=true").status());
-            Awaitility.await("the deletion")
-                    .atMost(WaitLimits.HANG)
-                    .until(() -> dev.api().get(DATABASES + "/gone").status() == 404);
+            awaitGone(dev, "gone");
             ledger = new Ledger(dev.jdbcUrl(), dev.user(), password).thinking(Duration.ofMillis(25));
             ledger.createTable();
             ledger.start(2);
@@ -300,6 +304,78 @@ class RecoveryIT {
                     .asText();
             assertEquals("7", sql(dev.jdbcUrl("app"), user, next, "SELECT x FROM sale"));
         }
+    }
+
+    @Test
+    void givenPurgedDatabases_whenRecoveredFromTheCopy_thenOnlyOneWhoseMarkIsRemovedCanComeBack() throws Exception {
+        Path restored = Files.createDirectory(directory.resolve("restored"));
+        Path copy = restored.resolve("objects");
+        Map<String, String> timelines = new HashMap<>();
+        try (DevProcess dev = DevProcess.start(data)) {
+            for (String name : List.of("erased", "late")) {
+                String json = "{\"name\":\"%s\",\"protected\":%s}".formatted(name, name.equals("late"));
+                timelines.put(
+                        name, create(dev, DATABASES, json).path("timeline_id").asText());
+                sql(dev, name, "CREATE TABLE t AS SELECT 7 AS x");
+            }
+            BucketRecovery.branch(dev, "erased", "heir");
+            recovery.backUpKeys();
+            BucketRecovery.succeed(recovery.startCopy(copy));
+            assertEquals(
+                    202,
+                    dev.api()
+                            .delete(DATABASES + "/erased?force=true&purge=true")
+                            .status());
+            awaitGone(dev, "erased");
+        }
+        BucketRecovery.succeed(recovery.startCopy(copy, "--wait", "0"));
+        String erased = Objects.requireNonNull(timelines.get("erased"));
+        Path withoutDelay = directory.resolve("without-delay");
+        FileTree.copy(copy, withoutDelay);
+        BucketRecovery.succeed(recovery.startCopy(withoutDelay, "--wait", "0", "--keep-deleted", "0"));
+        assertEquals(
+                List.of(),
+                new LocalObjectStore(withoutDelay)
+                        .list("timelines/" + erased).stream()
+                                .filter(key -> !key.matches(".*/(layers|pins)/.*"))
+                                .toList(),
+                "only what the branch shares may stay");
+        PurgeMarks marks = new PurgeMarks(new LocalObjectStore(copy));
+        // A pass leaves this if it is killed before it has recorded the catalog that knows of a further purge.
+        marks.put(new TimelineId(Objects.requireNonNull(timelines.get("late"))), Instant.now());
+
+        String report = new BucketRecovery(restored).recover("--yes");
+
+        assertTrue(report.contains("timelines/" + erased + "/  purged, due at "), report);
+        assertTrue(report.matches("(?s).*demo/late [- ]+purged after the catalog's last commit.*"), report);
+        assertFalse(report.contains("does not know"), report);
+        try (DevProcess dev = DevProcess.start(restored)) {
+            String adoption = "{\"tenant\":\"demo\",\"name\":\"back\",\"allowed_addresses\":[]}";
+            awaitGone(dev, "late");
+            for (String name : timelines.keySet()) {
+                assertEquals(
+                        404,
+                        dev.api().post(DATABASES + "/" + name + "/undelete", "").status(),
+                        name);
+                ApiClient.Answer refused = dev.api().post("/v2/timelines/" + timelines.get(name) + "/adopt", adoption);
+                assertEquals(404, refused.status(), refused::toString);
+            }
+            assertEquals(
+                    "[]",
+                    dev.api().get("/v2/timelines/unknown").body().path("items").toString());
+            assertEquals("7", sql(dev, "heir", "SELECT x FROM t"));
+
+            marks.remove(new TimelineId(erased));
+
+            create(dev, "/v2/timelines/" + erased + "/adopt", adoption);
+            assertEquals("7", sql(dev, "back", "SELECT x FROM t"));
+        }
+    }
+
+    private static void awaitGone(DevProcess dev, String database) {
+        Awaitility.await("the deletion")
+                .atMost(WaitLimits.HANG)
+                .until(() -> dev.api().get(DATABASES + "/" + database).status() == 404);
     }
 
     /**

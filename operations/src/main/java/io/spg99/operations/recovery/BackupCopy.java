@@ -148,7 +148,11 @@ public record BackupCopy(
                         .formatted(site.bucketName()));
             }
             return new CopyPass.Source(
-                    bucket, id, system.base(recovery).timeline(), () -> system.latestRecovery() != recovery);
+                    bucket,
+                    id,
+                    system.base(recovery).timeline(),
+                    () -> system.latestRecovery() != recovery,
+                    () -> system.deferredDeletions(recovery));
         } catch (IOException e) {
             throw new UserError(
                     "cannot read %s, so nothing was copied: %s".formatted(site.bucketName(), e.getMessage()));

@@ -152,7 +152,7 @@ record CatalogSurvey(
     }
 
     /** Nothing was written to a timeline that no Safekeeper has had, and its source has not been released. */
-    private static int lastStarted(RecoveryRecords system, int latest) throws IOException {
+    static int lastStarted(RecoveryRecords system, int latest) throws IOException {
         int number = latest;
         while (number > 0 && !system.isCreated(number)) {
             number--;
@@ -166,7 +166,6 @@ record CatalogSurvey(
         for (int number = 0; number <= latest; number++) {
             known.add(system.base(number).timeline().timeline());
         }
-        known.addAll(system.deferredDeletions(lastStarted(system, latest)));
         databases.forEach(entry -> entry.stored().ifPresent(stored -> known.addAll(stored.timelines())));
         return known;
     }

@@ -110,13 +110,14 @@ final class CopyCheck implements CopyPass.Check, AutoCloseable {
                 Parallel.map(survey.databases(), CHECKS_AT_ONCE, entry -> assess(entry, shared));
         int recovery = site.recoveries(copy, platform).latestRecovery();
         Checked checked = new Checked(
-                new RecoveryReport(survey, databases, Map.of()).problems(),
+                new RecoveryReport(survey, databases, Map.of(), Purges.NONE).problems(),
                 ids(databases, database -> database.verdict() == Verdict.LOST),
                 ids(databases, database -> database.reach().isPresent()),
                 survey.databases().stream()
-                        .flatMap(entry -> entry.stored().stream())
-                        .flatMap(stored -> stored.inUse(recovery).stream())
-                        .collect(Collectors.toSet()),
+                        .filter(entry -> entry.stored().isPresent())
+                        .collect(Collectors.toMap(
+                                entry -> entry.owner().databaseId(),
+                                entry -> entry.stored().orElseThrow().inUse(recovery))),
                 survey.noted());
         moments.put(checked, moments(survey, databases, recovery));
         return checked;

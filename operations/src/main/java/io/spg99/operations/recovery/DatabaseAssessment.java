@@ -38,6 +38,10 @@ record DatabaseAssessment(TimelineOwner owner, Verdict verdict, Optional<Reach> 
         return new DatabaseAssessment(owner, verdict, Optional.empty(), note);
     }
 
+    static DatabaseAssessment purged(TimelineOwner owner) {
+        return of(owner, Verdict.UNFINISHED, "purged after the catalog's last commit, so it does not come back");
+    }
+
     /** @param damage the worst first */
     DatabaseAssessment with(List<Damage> damage) {
         if (damage.isEmpty() || !isSound()) {

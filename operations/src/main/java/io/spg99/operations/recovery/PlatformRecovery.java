@@ -284,6 +284,11 @@ public final class PlatformRecovery {
                     continue;
                 }
                 assessments.values().removeIf(DatabaseAssessment::isProblem);
+                Purges purges = Purges.find(bucket, system, survey.databases());
+                survey.databases().stream()
+                        .filter(purges::includes)
+                        .forEach(entry ->
+                                assessments.put(entry.owner().databaseId(), DatabaseAssessment.purged(entry.owner())));
                 List<CatalogReader.Entry> open = survey.databases().stream()
                         .filter(entry -> !assessments.containsKey(entry.owner().databaseId()))
                         .toList();
@@ -295,7 +300,8 @@ public final class PlatformRecovery {
                         survey.databases().stream()
                                 .map(entry -> assessments.get(entry.owner().databaseId()))
                                 .toList(),
-                        outlooks(survey, workspace));
+                        outlooks(survey, workspace),
+                        purges);
                 if (!report.hasProblem() || round == rounds) {
                     report.print(bucket, say);
                     checkKeys(survey.keys(), survey.unreadable(), copied);
@@ -398,6 +404,8 @@ public final class PlatformRecovery {
         keys.restore(site.data());
         KeptRevocations.restore(site.data(), survey.revoked());
         directory.prepare();
+        Purges purges = examined.report().purges();
+        RepeatedPurges.write(site.data(), purges.databases());
         bucketKeys.restoreFile();
         bucketKeys.noteSaved(keys);
         if (!keys.differences(survey.keys()).isEmpty()) {
@@ -407,6 +415,7 @@ public final class PlatformRecovery {
             RecoveryRecords system = site.recoveries(bucket.objects(), keys.platform());
             new CopyRecords(bucket.objects()).markRecovered(survey.number());
             examined.check().markDamageIn(bucket.objects());
+            purges.markIn(bucket.objects());
             Sealed sealed = workspace.seal(
                     bucket.objects(), survey.successor(), survey.source(), survey.end(), CatalogSurvey.SYSTEM);
             system.putSuccessor(survey.number(), new Base(sealed.image(), sealed.base()));

@@ -10,9 +10,10 @@ import java.io.IOException;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
-import java.util.HashSet;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -22,7 +23,11 @@ import java.util.stream.Stream;
  *
  * @param outlooks by the ID of the database
  */
-record RecoveryReport(CatalogSurvey survey, List<DatabaseAssessment> databases, Map<String, RecoveryOutlook> outlooks) {
+record RecoveryReport(
+        CatalogSurvey survey,
+        List<DatabaseAssessment> databases,
+        Map<String, RecoveryOutlook> outlooks,
+        Purges purges) {
 
     private static final DateTimeFormatter TIME =
             DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss.SSS").withZone(ZoneOffset.UTC);
@@ -31,7 +36,7 @@ record RecoveryReport(CatalogSurvey survey, List<DatabaseAssessment> databases, 
     static final String CATALOG = "(catalog)";
 
     /** Another platform under the same prefix may have thousands. */
-    private static final int MOST_UNKNOWN = 100;
+    private static final int MOST_LISTED = 100;
 
     Stream<DatabaseAssessment> all() {
         return Stream.concat(Stream.of(survey.catalog()), databases.stream());
@@ -50,7 +55,10 @@ record RecoveryReport(CatalogSurvey survey, List<DatabaseAssessment> databases, 
     }
 
     private RecoveryOutlook outlook(DatabaseAssessment assessment) {
-        return outlooks.getOrDefault(assessment.owner().databaseId(), RecoveryOutlook.CLEAR);
+        String id = assessment.owner().databaseId();
+        return purges.databases().contains(id)
+                ? RecoveryOutlook.CLEAR
+                : outlooks.getOrDefault(id, RecoveryOutlook.CLEAR);
     }
 
     boolean hasProblem() {
@@ -82,7 +90,7 @@ record RecoveryReport(CatalogSurvey survey, List<DatabaseAssessment> databases, 
         say.accept("");
         printUnread(say);
         printLosses(say);
-        printUnknownTimelines(bucket, say);
+        printOtherTimelines(bucket, say);
     }
 
     private void printUnread(Consumer<String> say) {
@@ -130,28 +138,47 @@ record RecoveryReport(CatalogSurvey survey, List<DatabaseAssessment> databases, 
                         + (needs.isEmpty() || assessment.verdict() == Verdict.RECOVERABLE ? "" : "; " + waits));
     }
 
-    private void printUnknownTimelines(ObjectStore bucket, Consumer<String> say) throws IOException {
-        Set<TimelineId> known = new HashSet<>(survey.timelines());
-        known.add(survey.successor());
-        known.addAll(new Pins(bucket).timelines(Pins.DELETED));
-        List<TimelineId> unknown = bucket.listDirectories("timelines/").stream()
-                .filter(name -> name.matches("[0-9a-f]{32}"))
-                .map(TimelineId::new)
-                .filter(timeline -> !known.contains(timeline))
+    private void printOtherTimelines(ObjectStore bucket, Consumer<String> say) throws IOException {
+        List<TimelineId> stored = new ArrayList<>(Purges.storedIn(bucket));
+        stored.removeAll(Set.copyOf(new Pins(bucket).timelines(Pins.DELETED)));
+        List<TimelineId> purged =
+                stored.stream().filter(purges.timelines()::containsKey).toList();
+        if (!purged.isEmpty()) {
+            say.accept(
+                    "These timelines were purged, or have left a database's history. A recovery does not bring them");
+            say.accept("back. The recovered platform deletes them when they are due, but not in its first 25 hours:");
+            printTimelines(purged, bucket, say);
+            say.accept(
+                    "If a purge was a mistake, see 'Purged databases' in docs/operations/backup-and-restore.md first.");
+            say.accept("");
+        }
+        List<TimelineId> unknown = stored.stream()
+                .filter(timeline -> !survey.timelines().contains(timeline)
+                        && !timeline.equals(survey.successor())
+                        && !purges.timelines().containsKey(timeline))
                 .toList();
-        if (unknown.isEmpty()) {
-            return;
+        if (!unknown.isEmpty()) {
+            say.accept("The catalog does not know these timelines. They were made after its last commit, or belong to");
+            say.accept("another platform. A recovery neither uses nor deletes them:");
+            printTimelines(unknown, bucket, say);
+            say.accept("After a recovery, 'spg99 timelines list' shows those that you can adopt or delete.");
+            say.accept("");
         }
-        say.accept("The catalog does not know these timelines. They were made after its last commit, or belong to");
-        say.accept("another platform. A recovery neither uses nor deletes them:");
-        for (TimelineId timeline : unknown.subList(0, Math.min(unknown.size(), MOST_UNKNOWN))) {
-            say.accept("  timelines/%s/  %s".formatted(timeline, owner(bucket, timeline)));
+    }
+
+    private void printTimelines(List<TimelineId> timelines, ObjectStore bucket, Consumer<String> say)
+            throws IOException {
+        for (TimelineId timeline : timelines.subList(0, Math.min(timelines.size(), MOST_LISTED))) {
+            String purged = Optional.ofNullable(purges.timelines().get(timeline))
+                    .map(due -> due.equals(Instant.EPOCH)
+                            ? "purged, due now; "
+                            : "purged, due at %s UTC; ".formatted(format(due)))
+                    .orElse("");
+            say.accept("  timelines/%s/  %s%s".formatted(timeline, purged, owner(bucket, timeline)));
         }
-        if (unknown.size() > MOST_UNKNOWN) {
-            say.accept("  and %d more".formatted(unknown.size() - MOST_UNKNOWN));
+        if (timelines.size() > MOST_LISTED) {
+            say.accept("  and %d more".formatted(timelines.size() - MOST_LISTED));
         }
-        say.accept("After a recovery, 'spg99 timelines list' shows those that you can adopt or delete.");
-        say.accept("");
     }
 
     private static String owner(ObjectStore bucket, TimelineId timeline) throws IOException {
@@ -159,7 +186,7 @@ record RecoveryReport(CatalogSurvey survey, List<DatabaseAssessment> databases, 
             return Origin.read(bucket, timeline)
                     .map(origin -> "%s/%s, made at %s UTC"
                             .formatted(origin.owner().tenant(), origin.owner().name(), format(origin.madeAt())))
-                    .orElse("a new database of unknown name");
+                    .orElse("a database of unknown name");
         } catch (CorruptSnapshotException e) {
             return "its origin is damaged";
         }

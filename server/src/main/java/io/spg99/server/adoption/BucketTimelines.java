@@ -66,6 +66,7 @@ public final class BucketTimelines {
         List<String> names = objects.listDirectories("timelines/");
         Set<TimelineId> omitted = new HashSet<>(pins.timelines(Pins.DELETED));
         omitted.addAll(system.deferredDeletions(system.recovery()));
+        omitted.addAll(system.purgeMarks().all().keySet());
         omitted.add(system.id());
         for (int number = system.latestRecovery(); number > 0; number--) {
             omitted.add(system.base(number).timeline().timeline());
@@ -80,7 +81,7 @@ public final class BucketTimelines {
     /** Returns empty if the timeline has been deleted. */
     Optional<Timeline> describe(TimelineId id) throws IOException {
         // A sweep puts the marker before it removes the deferral, so this order misses neither.
-        if (system.isDeletionDeferred(id) || pins.isDeleted(id)) {
+        if (system.isDeletionDeferred(id) || system.purgeMarks().has(id) || pins.isDeleted(id)) {
             return Optional.empty();
         }
         long bytes = new SnapshotStore(objects, id).storedBytes();

@@ -84,11 +84,13 @@ public final class TimelineSearch implements UnknownTimelines {
                     }
                     return describe(stored.contains(id) ? List.of(id) : List.of());
                 }))
-                .thenApply(found -> found.stream()
-                        .findFirst()
-                        .orElseThrow(() -> new Refused(
-                                Kind.NOT_FOUND,
-                                "there is no unknown timeline with this id: GET /v2/timelines/unknown lists them")));
+                .thenApply(
+                        found -> found.stream()
+                                .findFirst()
+                                .orElseThrow(
+                                        () -> new Refused(
+                                                Kind.NOT_FOUND,
+                                                "there is no unknown timeline with this id, or it was purged: GET /v2/timelines/unknown lists them")));
     }
 
     /** Adds the ids that follow those in {@code found}. */

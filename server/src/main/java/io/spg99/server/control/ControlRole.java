@@ -31,6 +31,7 @@ import io.spg99.lifecycle.metrics.Meter;
 import io.spg99.lifecycle.sharding.ShardedDatabases;
 import io.spg99.operations.pki.ApiCertificates;
 import io.spg99.operations.pki.OperatorCertificate;
+import io.spg99.operations.recovery.RepeatedPurges;
 import io.spg99.operations.rotation.MasterKeyFiles;
 import io.spg99.server.adoption.TimelineSearch;
 import io.spg99.server.certificate.NodeRotation;
@@ -75,6 +76,8 @@ public final class ControlRole {
     private static final Duration RECONCILE_INTERVAL = Duration.ofMinutes(1);
 
     private static final Duration REVOCATIONS_INTERVAL = Duration.ofSeconds(5);
+
+    private static final Duration PURGES_INTERVAL = Duration.ofSeconds(10);
 
     private static final Duration GRANTS_INTERVAL = Duration.ofSeconds(10);
 
@@ -154,6 +157,10 @@ public final class ControlRole {
                 .revokeAllAfterRecovery(settings.member().recovery())
                 .toCompletableFuture()
                 .join();
+        RepeatedPurges purges = new RepeatedPurges(settings.data(), databases);
+        if (!purges.run()) {
+            node.repeat(PURGES_INTERVAL, purges::run);
+        }
         revocations.ifPresent(
                 list -> node.repeat(REVOCATIONS_INTERVAL, () -> list.copyTo(catalog.platformKeys()::addRevoked)));
         health.watch(catalog.ping(), catalog.operations(), catalog.databases(), databases);

@@ -8,6 +8,7 @@ import io.spg99.operations.rotation.DerivedId;
 import io.spg99.postgres.wal.Lsn;
 import io.spg99.postgres.wal.TimelineId;
 import io.spg99.snapshot.backup.CopyRecords;
+import io.spg99.snapshot.retention.PurgeMarks;
 import io.spg99.storage.integrity.Damage;
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.safekeeper.TimelineBase;
@@ -263,6 +264,10 @@ public final class SystemTimeline implements RecoveryRecords {
      */
     private String deferred(int number) {
         return "system/%s/deferred/%09d/".formatted(id, number);
+    }
+
+    public PurgeMarks purgeMarks() {
+        return new PurgeMarks(objects);
     }
 
     void deferDeletion(TimelineId timeline) throws IOException {

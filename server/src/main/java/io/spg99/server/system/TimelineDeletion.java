@@ -4,9 +4,11 @@ import io.spg99.base.time.DeletionTime;
 import io.spg99.postgres.wal.TimelineId;
 import io.spg99.snapshot.retention.HistoryCollector;
 import io.spg99.snapshot.retention.Pins;
+import io.spg99.snapshot.retention.PurgeMarks;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Map;
 import java.util.function.Supplier;
 
 /**
@@ -19,7 +21,7 @@ import java.util.function.Supplier;
  *       the recovery. It records each deletion in the bucket, and a later sweep carries it out.
  * </ul>
  *
- * All methods block. Thread-safe.
+ * That sweep also deletes the timelines with {@link PurgeMarks}, which the recovery has found. All methods block. Thread-safe.
  */
 public final class TimelineDeletion {
 
@@ -65,6 +67,20 @@ public final class TimelineDeletion {
             for (TimelineId timeline : system.deferredDeletions(system.recovery())) {
                 delete(timeline);
                 system.forgetDeferredDeletion(timeline);
+            }
+            sweepPurged();
+        }
+    }
+
+    private void sweepPurged() throws IOException {
+        DeletionTime time = clock.get();
+        Instant firstRun = system.firstRunAt(time.now());
+        PurgeMarks marks = system.purgeMarks();
+        for (Map.Entry<TimelineId, Instant> mark : marks.all().entrySet()) {
+            // An operator can remove a mark while this loop runs.
+            if (time.hasPassed(firstRun, mark.getValue()) && marks.has(mark.getKey())) {
+                delete(mark.getKey());
+                marks.remove(mark.getKey());
             }
         }
     }

@@ -11,6 +11,7 @@ import io.spg99.lifecycle.model.Base;
 import io.spg99.postgres.wal.Lsn;
 import io.spg99.postgres.wal.TimelineId;
 import io.spg99.snapshot.retention.HistoryCollector;
+import io.spg99.snapshot.retention.PurgeMarks;
 import io.spg99.storage.object.LocalObjectStore;
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.safekeeper.TimelineBase;
@@ -97,6 +98,33 @@ class TimelineDeletionTest {
 
         assertFalse(bucket.exists(WAL));
         assertEquals(List.of(), systemTimeline(bucket, PLATFORM).deferredDeletions(1));
+    }
+
+    @Test
+    void aPurgedTimelineIsDeletedWhenItIsDueAndTheFirstDayIsOver_unlessItsMarkWasRemoved() throws IOException {
+        TimelineId later = new TimelineId("c".repeat(32));
+        TimelineId wanted = new TimelineId("d".repeat(32));
+        PurgeMarks marks = new PurgeMarks(bucket);
+        marks.put(TIMELINE, Instant.EPOCH);
+        for (TimelineId timeline : List.of(later, wanted)) {
+            bucket.putIfAbsent("timelines/" + timeline + "/wal/1", new byte[1]);
+            marks.put(timeline, Instant.parse("2026-01-03T00:00:00Z"));
+        }
+        recover(1);
+
+        node(1, 0).sweep();
+        node(1, 24).sweep();
+        assertEquals(3, bucket.list("timelines/").size());
+
+        node(1, 47).sweep();
+        node(1, 720, DeletionTime.of(Instant.parse("2026-01-02T23:00:00Z"))::at).sweep();
+        assertFalse(bucket.exists(WAL));
+        assertEquals(2, bucket.list("timelines/").size());
+
+        marks.remove(wanted);
+        node(1, 48).sweep();
+        assertEquals(List.of("timelines/" + wanted + "/wal/1"), bucket.list("timelines/"));
+        assertEquals(List.of(), bucket.list(PurgeMarks.PREFIX));
     }
 
     @Test

@@ -21,8 +21,10 @@ import java.time.Instant;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,6 +37,7 @@ import org.slf4j.LoggerFactory;
  *   <li>It copies the base images and all other timelines, which are therefore newer than the catalog. It verifies
  *       what it copies, and reads a share of the earlier objects again ({@link CopyUpdates}).
  *   <li>It checks the copy as a recovery to that moment would see it, and begins again if something is missing.
+ *   <li>It marks the timelines that the source has deleted, so that a recovery does not bring them back.
  *   <li>It records the moment. Until then, a recovery reads the catalog up to the moment of the pass before.
  *   <li>It deletes what is due.
  * </ol>
@@ -54,9 +57,14 @@ public final class CopyPass {
     /**
      * @param catalog the timeline that the platform's system database writes
      * @param isSuperseded tells whether the platform has been recovered since, in the source
+     * @param deferredDeletions returns the timelines that the platform has deleted, but keeps during its first day
      */
     public record Source(
-            ObjectStore objects, TimelineId platform, TimelineBase catalog, Parallel.Task<Boolean> isSuperseded) {}
+            ObjectStore objects,
+            TimelineId platform,
+            TimelineBase catalog,
+            Parallel.Task<Boolean> isSuperseded,
+            Parallel.Task<List<TimelineId>> deferredDeletions) {}
 
     /**
      * @param scratch an empty directory, which the caller deletes afterwards
@@ -94,18 +102,22 @@ public final class CopyPass {
      * @param problems a line for each database that would lose something
      * @param lost the IDs of the databases that cannot be recovered at all
      * @param recoverable the IDs of the others
-     * @param inUse the timelines of all databases
+     * @param timelines those that each database uses, by its ID; a database whose events cannot be read has no entry
      * @param noted the last time that the platform has seen, with its gaps; empty for a catalog of an earlier release
      */
     public record Checked(
             List<String> problems,
             Set<String> lost,
             Set<String> recoverable,
-            Set<TimelineId> inUse,
+            Map<String, List<TimelineId>> timelines,
             Optional<DeletionTime> noted) {
 
         public boolean passed() {
             return problems.isEmpty();
+        }
+
+        Set<TimelineId> inUse() {
+            return timelines.values().stream().flatMap(List::stream).collect(Collectors.toSet());
         }
     }
 
@@ -222,10 +234,10 @@ public final class CopyPass {
             updates.updateImages();
             ObjectStore trial = new OverlayStore(target, new LocalObjectStore(transfers.newFile()));
             complete(trial, pass);
-            copyTimelines(round, () -> check.prepare(trial));
+            ListedTimelines timelines = copyTimelines(round, () -> check.prepare(trial));
             // A database may be deleted during every round. So the last round accepts that the copy lacks the
             // timelines which the source has deleted by now, as a check of the source does.
-            List<TimelineId> deleted = last ? new Pins(source.objects()).timelines(Pins.DELETED) : List.of();
+            List<TimelineId> deleted = last ? List.copyOf(ListedTimelines.deletedIn(source.objects())) : List.of();
             markDeleted(trial, deleted);
             Checked checked;
             try {
@@ -237,10 +249,12 @@ public final class CopyPass {
                 LOG.warn("the catalog in the copy cannot be recovered, copying again", e);
                 continue;
             }
-            if (checked.passed() || (last && !losesDatabase(checked, check))) {
-                finish(pass, deleted, checked);
-            }
             if (checked.passed() || last) {
+                Optional<Checked> kept = checked.passed() ? Optional.empty() : earlierIfBetter(checked, check);
+                new CopiedPurges(transfers, index, settings.delay(), time.forNotes()).mark(timelines, checked, kept);
+                if (kept.isEmpty()) {
+                    finish(pass, deleted, checked);
+                }
                 transfers.write(CopyIndex.KEY, index.encode());
                 return checked;
             }
@@ -266,8 +280,8 @@ public final class CopyPass {
     }
 
     /** @param beside runs at the same time */
-    private void copyTimelines(int round, Runnable beside) throws IOException {
-        ListedTimelines timelines = ListedTimelines.list(source.objects(), target, catalog());
+    private ListedTimelines copyTimelines(int round, Runnable beside) throws IOException {
+        ListedTimelines timelines = ListedTimelines.list(source, target);
         // An operator has brought these back, for example from the versions of the bucket.
         for (TimelineId timeline : timelines.revived()) {
             guard();
@@ -283,13 +297,18 @@ public final class CopyPass {
                     beside.run();
                     return true;
                 });
+        return timelines;
     }
 
-    /** One damaged database must not keep the catalog old for all others, unless the old catalog still recovers it. */
-    private boolean losesDatabase(Checked checked, Check check) throws IOException {
-        return !checked.lost().isEmpty()
-                && system.isComplete()
-                && !Collections.disjoint(checked.lost(), check.run(target).recoverable());
+    /**
+     * Returns the check of the copy's earlier catalog if that recovers a database which the new one loses. Otherwise one
+     * damaged database must not keep the catalog old for all others.
+     */
+    private Optional<Checked> earlierIfBetter(Checked checked, Check check) throws IOException {
+        return checked.lost().isEmpty() || !system.isComplete()
+                ? Optional.empty()
+                : Optional.of(check.run(target))
+                        .filter(earlier -> !Collections.disjoint(checked.lost(), earlier.recoverable()));
     }
 
     private void markDeleted(ObjectStore into, List<TimelineId> deleted) throws IOException {
@@ -318,10 +337,9 @@ public final class CopyPass {
         complete = true;
         DelayedDeletion deletion =
                 new DelayedDeletion(transfers, settings.delay(), time.forDeletions(settings, checked.noted()));
+        Set<TimelineId> inUse = checked.inUse();
         for (TimelineId timeline : dueForDeletion(deletion)) {
-            boolean unused = checked.passed()
-                    && !timeline.equals(catalog())
-                    && !checked.inUse().contains(timeline);
+            boolean unused = checked.passed() && !timeline.equals(catalog()) && !inUse.contains(timeline);
             deletion.apply(timeline, unused);
             updates.onDeleted(timeline);
         }

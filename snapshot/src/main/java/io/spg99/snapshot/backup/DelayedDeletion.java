@@ -3,6 +3,7 @@ package io.spg99.snapshot.backup;
 import io.spg99.postgres.wal.TimelineId;
 import io.spg99.snapshot.SnapshotStore;
 import io.spg99.snapshot.retention.HistoryCollector;
+import io.spg99.snapshot.retention.PurgeMarks;
 import io.spg99.storage.object.ObjectStore;
 import java.io.IOException;
 import java.time.Clock;
@@ -44,6 +45,7 @@ final class DelayedDeletion {
         if (due.contains(TimelineCopy.prefix(timeline))) {
             if (unused) {
                 collector.delete(timeline);
+                new PurgeMarks(target).remove(timeline);
             }
             return;
         }

@@ -2,6 +2,7 @@ package io.spg99.snapshot.backup;
 
 import io.spg99.postgres.wal.TimelineId;
 import io.spg99.snapshot.retention.Pins;
+import io.spg99.snapshot.retention.PurgeMarks;
 import io.spg99.storage.object.ObjectStore;
 import java.io.IOException;
 import java.util.Collections;
@@ -19,6 +20,7 @@ import java.util.stream.Stream;
  *
  * @param all those of either store, without the catalog's
  * @param deleted the source has marked these as deleted
+ * @param deferred the source has deleted these in its first day after a recovery, and still keeps their objects
  * @param revived the target has marked these as deleted, but the source has them again
  * @param parents by the child, in the source
  * @param copiedParents the same in the target
@@ -27,6 +29,7 @@ record ListedTimelines(
         TimelineId catalog,
         List<TimelineId> all,
         Set<TimelineId> deleted,
+        Set<TimelineId> deferred,
         Set<TimelineId> revived,
         Map<TimelineId, TimelineId> parents,
         Map<TimelineId, TimelineId> copiedParents) {
@@ -34,9 +37,13 @@ record ListedTimelines(
     private static final String ID = "[0-9a-f]{32}";
 
     /** Lists the timelines of both stores. Blocks. */
-    static ListedTimelines list(ObjectStore source, ObjectStore target, TimelineId catalog) throws IOException {
+    static ListedTimelines list(CopyPass.Source from, ObjectStore target) throws IOException {
+        ObjectStore source = from.objects();
+        TimelineId catalog = from.catalog().timeline();
         List<String> inSource = source.listDirectories("timelines/");
-        Set<TimelineId> deleted = Set.copyOf(new Pins(source).timelines(Pins.DELETED));
+        // A sweep puts the marker before it removes the deferral, so this order misses neither.
+        Set<TimelineId> deferred = Set.copyOf(from.deferredDeletions().call());
+        Set<TimelineId> deleted = deletedIn(source);
         List<TimelineId> all = Stream.of(
                         inSource.stream(),
                         target.listDirectories("timelines/").stream(),
@@ -52,7 +59,14 @@ record ListedTimelines(
                         .filter(timeline -> !deleted.contains(timeline))
                         .filter(timeline -> Collections.binarySearch(inSource, timeline.value()) >= 0)
                         .collect(Collectors.toSet());
-        return new ListedTimelines(catalog, all, deleted, revived, parentsIn(source), parentsIn(target));
+        return new ListedTimelines(catalog, all, deleted, deferred, revived, parentsIn(source), parentsIn(target));
+    }
+
+    /** A source that was recovered from a copy still has purged timelines, which no further copy may get. Blocks. */
+    static Set<TimelineId> deletedIn(ObjectStore source) throws IOException {
+        Set<TimelineId> deleted = new HashSet<>(new PurgeMarks(source).all().keySet());
+        deleted.addAll(new Pins(source).timelines(Pins.DELETED));
+        return deleted;
     }
 
     private static Map<TimelineId, TimelineId> parentsIn(ObjectStore store) throws IOException {
@@ -77,6 +91,10 @@ record ListedTimelines(
 
     boolean isDeleted(TimelineId timeline) {
         return deleted.contains(timeline);
+    }
+
+    boolean isDeletedOrDeferred(TimelineId timeline) {
+        return isDeleted(timeline) || deferred.contains(timeline);
     }
 
     /** Returns a text that changes with the markers of a timeline. */

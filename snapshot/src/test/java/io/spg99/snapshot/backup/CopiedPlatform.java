@@ -136,6 +136,15 @@ final class CopiedPlatform {
         bucket.putIfAbsent("images/image.tar.zst.copy", image);
     }
 
+    /** Writes a segment of WAL and a little more, as a database does whose snapshot is delayed. */
+    void writeOnlyWal(String name) throws IOException {
+        Database database = database(name);
+        Lsn end = database.end().plus(SEGMENT + 100);
+        archive(database.base(), end);
+        databases.put(name, new Database(database.base(), end));
+        commitCatalog();
+    }
+
     private String layerName(char last) {
         return "%012X-%015X%c".formatted(now.toEpochMilli(), ++names, last);
     }
@@ -188,10 +197,15 @@ final class CopiedPlatform {
     }
 
     void delete(String name) throws IOException {
-        Database database = database(name);
+        collector().delete(unlist(name));
+    }
+
+    /** Removes a database only from the catalog, and returns its timeline. */
+    TimelineId unlist(String name) throws IOException {
+        TimelineId timeline = database(name).base().timeline();
         databases.remove(name);
         commitCatalog();
-        collector().delete(database.base().timeline());
+        return timeline;
     }
 
     /** Leaves only the newest snapshot and its WAL. */
@@ -200,7 +214,7 @@ final class CopiedPlatform {
         collector().collect(database(name).base(), now);
     }
 
-    private HistoryCollector collector() {
+    HistoryCollector collector() {
         return new HistoryCollector(bucket, Duration.ZERO, clock, () -> true, 1);
     }
 
@@ -220,10 +234,10 @@ final class CopiedPlatform {
         List<String> problems = new ArrayList<>();
         Set<String> lost = new HashSet<>();
         Set<String> recoverable = new HashSet<>();
-        Set<TimelineId> inUse = new HashSet<>();
+        Map<String, List<TimelineId>> inUse = new HashMap<>();
         for (Map.Entry<String, Database> entry : catalogIn(copy).orElseThrow().entrySet()) {
             TimelineBase base = entry.getValue().base();
-            inUse.add(base.timeline());
+            inUse.put(entry.getKey(), List.of(base.timeline()));
             try {
                 if (!new Pins(copy).isDeleted(base.timeline())) {
                     replay(
@@ -248,7 +262,7 @@ final class CopiedPlatform {
         List<String> problems = new ArrayList<>(checked.problems());
         databases.forEach((name, database) ->
                 pass.faultsOf(database.base().timeline()).forEach(fault -> problems.add(name + ": " + fault)));
-        return new Checked(problems, checked.lost(), checked.recoverable(), checked.inUse(), noted);
+        return new Checked(problems, checked.lost(), checked.recoverable(), checked.timelines(), noted);
     }
 
     /** Throws unless each manifest in the copy has its layers and its own WAL. */

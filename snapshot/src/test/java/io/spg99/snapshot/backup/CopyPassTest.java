@@ -17,7 +17,9 @@ import io.spg99.snapshot.SampleObjects;
 import io.spg99.snapshot.backup.CopiedPlatform.Database;
 import io.spg99.snapshot.backup.CopyPass.Checked;
 import io.spg99.snapshot.retention.HistoryChecker;
+import io.spg99.snapshot.retention.HistoryCollector;
 import io.spg99.snapshot.retention.Pins;
+import io.spg99.snapshot.retention.PurgeMarks;
 import io.spg99.storage.object.LocalObjectStore;
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.safekeeper.TimelineBase;
@@ -63,6 +65,7 @@ class CopyPassTest {
     private CopiedPlatform platform;
     private WatchedStore copy;
     private boolean superseded;
+    private List<TimelineId> deferred = List.of();
     private Duration clockError = Duration.ZERO;
 
     /** Stands for the end of the process: unlike an IOException, it lets the pass make no further request. */
@@ -83,7 +86,7 @@ class CopyPassTest {
 
     private CopyPass begin(ObjectStore source, TimelineId id, ObjectStore target) throws IOException {
         return new CopyPass(
-                new CopyPass.Source(source, id, CopiedPlatform.CATALOG, () -> superseded),
+                new CopyPass.Source(source, id, CopiedPlatform.CATALOG, () -> superseded, () -> deferred),
                 target,
                 new CopyPass.Settings(scratch, DELAY, 1, Clock.offset(platform.clock, clockError)),
                 new CopyPass.Progress() {});
@@ -260,6 +263,100 @@ class CopyPassTest {
                 copy.list("").stream()
                         .filter(key -> !key.contains(PLATFORM.value()) && !key.matches(".*(images|passes|index).*"))
                         .toList());
+    }
+
+    private TimelineId timeline(String database) {
+        return platform.database(database).base().timeline();
+    }
+
+    private Map<TimelineId, Instant> marks() throws IOException {
+        return new PurgeMarks(copy).all();
+    }
+
+    @Test
+    void givenPurgesWhoseMarkersNoPassHasSeen_thenTheCopyMarksThem_andDeletesThemAfterTheDelay() throws IOException {
+        platform.create("unsnapshotted");
+        platform.writeOnlyWal("unsnapshotted");
+        platform.writeOnlyWal("nested");
+        passAndCheck(copy);
+        List<TimelineId> purged = List.of(timeline("unsnapshotted"), timeline("nested"));
+        platform.delete("unsnapshotted");
+        platform.delete("nested");
+        platform.pass(Duration.ofHours(2));
+        platform.collector().sweep();
+        assertEquals(List.of(), platform.bucket.list(Pins.DELETED));
+        Instant due = platform.clock.instant().plus(DELAY);
+
+        passAndCheck(copy);
+        platform.pass(DELAY.minusSeconds(1));
+        passAndCheck(copy);
+
+        assertEquals(Map.of(purged.getFirst(), due, purged.getLast(), due), marks());
+        assertFalse(copy.list(TimelineCopy.prefix(purged.getFirst()) + "wal/").isEmpty());
+
+        platform.pass(Duration.ofSeconds(1));
+        passAndCheck(copy);
+
+        assertEquals(Map.of(), marks());
+        for (TimelineId timeline : purged) {
+            assertEquals(List.of(), copy.list(TimelineCopy.prefix(timeline)));
+        }
+    }
+
+    @Test
+    void givenAPurgedParent_whenARecoveredPlatformDeletesIt_thenItsBranchesKeepTheirLayers() throws IOException {
+        passAndCheck(copy);
+        Set<TimelineId> purged = Set.of(timeline("shop"), timeline("preview"));
+        platform.delete("shop");
+        platform.delete("preview");
+        passAndCheck(copy);
+        assertEquals(purged, marks().keySet());
+
+        for (TimelineId timeline : purged) {
+            new HistoryCollector(copy, Duration.ZERO, platform.clock, () -> true, 1).delete(timeline);
+        }
+
+        assertEquals(List.of(), platform.check(copy).problems());
+        assertEquals(snapshotsAndWal(platform.bucket), snapshotsAndWal(copy));
+    }
+
+    @Test
+    void givenThatTheCopyKeepsItsEarlierCatalog_thenItMarksAPurgeButNotTheTimelineThatRecoversADatabase()
+            throws IOException {
+        platform.create("erased");
+        platform.write("erased");
+        passAndCheck(copy);
+        TimelineId erased = timeline("erased");
+        platform.delete("erased");
+        platform.branch("shop", "nested");
+        platform.bucket.deleteAll(platform.snapshots("nested").manifests());
+
+        assertEquals(Set.of("nested"), pass(copy).lost());
+
+        assertTrue(platform.catalogIn(copy).orElseThrow().containsKey("erased"));
+        assertEquals(Set.of(erased), marks().keySet());
+    }
+
+    @Test
+    void givenARecoveredSource_thenItsDeferredDeletionsAreMarked_andWhatItHasMarkedIsNotCopied() throws IOException {
+        platform.create("erased");
+        platform.write("erased");
+        TimelineId erased = platform.unlist("erased");
+        new PurgeMarks(platform.bucket).put(erased, Instant.EPOCH);
+        deferred = List.of(platform.unlist("nested"));
+
+        passAndCheck(copy);
+
+        assertEquals(Set.copyOf(deferred), marks().keySet());
+        assertEquals(List.of(), copy.list(TimelineCopy.prefix(erased)));
+
+        // An operator has taken both back.
+        new PurgeMarks(platform.bucket).remove(erased);
+        deferred = List.of();
+        passAndCheck(copy);
+
+        assertEquals(Map.of(), marks());
+        assertEquals(snapshotsAndWal(platform.bucket), snapshotsAndWal(copy));
     }
 
     private void assertKeptForTheDelay(Duration errorWhenNoted, Duration errorLater) throws IOException {

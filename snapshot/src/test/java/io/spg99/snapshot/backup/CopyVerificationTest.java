@@ -90,7 +90,11 @@ class CopyVerificationTest {
     private CopyPass begin(WatchedStore source, WatchedStore target, Duration verifyWithin) throws IOException {
         return new CopyPass(
                         new CopyPass.Source(
-                                source, CopiedPlatform.CATALOG.timeline(), CopiedPlatform.CATALOG, () -> false),
+                                source,
+                                CopiedPlatform.CATALOG.timeline(),
+                                CopiedPlatform.CATALOG,
+                                () -> false,
+                                List::of),
                         target,
                         new CopyPass.Settings(scratch, WEEK, 1, platform.clock),
                         new CopyPass.Progress() {})
@@ -329,7 +333,7 @@ class CopyVerificationTest {
             reread.add(key);
         };
         copy.writes = requests::add;
-        pass.run(trial -> new Checked(List.of(), Set.of(), Set.of(), Set.of(), Optional.empty()));
+        pass.run(trial -> new Checked(List.of(), Set.of(), Set.of(), Map.of(), Optional.empty()));
         return requests;
     }
 

@@ -14,6 +14,7 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -77,10 +78,12 @@ public final class OverdueMaintenance {
      * Blocks until the work is done, and returns false if there was none. An interrupt ends it within some milliseconds.
      *
      * @param tenant a session in the tenant's database, with {@link #OPTIONS}
+     * @param maintained an earlier state that needed no maintenance, if the server has all counts of changed rows since
      */
-    static boolean run(GenerationSpec spec, KeptSession tenant) throws IOException, SQLException {
+    static boolean run(GenerationSpec spec, KeptSession tenant, Optional<Settled> maintained)
+            throws IOException, SQLException {
         Path socket = tenant.socket();
-        Plan plan = tenant.call(QUERY_LIMIT, OverdueMaintenance::plan);
+        Plan plan = tenant.call(QUERY_LIMIT, connection -> plan(connection, maintained));
         if (plan.agentDatabaseIsOld()) {
             // The server's limit of transaction IDs is that of its oldest database.
             execute(spec, socket, BaseImages.AGENT_DATABASE, List.of("VACUUM (FREEZE)"));
@@ -97,16 +100,18 @@ public final class OverdueMaintenance {
         return plan.agentDatabaseIsOld() || !plan.commands().isEmpty();
     }
 
-    private static Plan plan(Connection connection) throws SQLException {
+    private static Plan plan(Connection connection, Optional<Settled> maintained) throws SQLException {
         try (Statement statement = connection.createStatement();
                 ResultSet ages = statement.executeQuery(AGES);
                 PreparedStatement overdue = connection.prepareStatement(OVERDUE)) {
             ages.next();
             // The query compares with both ages twice.
-            for (int first : List.of(1, 3)) {
+            for (int first : List.of(1, 4)) {
                 overdue.setLong(first, ages.getLong(1));
                 overdue.setLong(first + 1, ages.getLong(2));
             }
+            overdue.setString(
+                    3, maintained.map(state -> Long.toString(state.nextXid())).orElse(null));
             try (ResultSet tables = overdue.executeQuery()) {
                 return new Plan(commands(tables, ages.getBoolean(3)), ages.getBoolean(4));
             }

@@ -36,6 +36,7 @@ public final class SleepWork implements AutoCloseable {
     private final Path pgdata;
     private final KeptSession agent;
     private final KeptSession tenant;
+    private final Optional<Settled> maintainedAtStart;
 
     /** The last state that is known to have been settled. Only the next transaction ID says whether it still holds. */
     private volatile Optional<Settled> settled;
@@ -49,6 +50,7 @@ public final class SleepWork implements AutoCloseable {
         this.pgdata = pgdata;
         this.agent = agent;
         this.tenant = new KeptSession(agent.socket(), spec.databaseName(), OverdueMaintenance.OPTIONS, TENANT_KEPT);
+        this.maintainedAtStart = inherited.filter(Settled::maintained);
         this.settled = inherited;
     }
 
@@ -62,7 +64,7 @@ public final class SleepWork implements AutoCloseable {
         if (unchangedAt(next).filter(Settled::maintained).isEmpty()) {
             tenant.close();
             openedAt = next;
-            OverdueMaintenance.run(spec, tenant);
+            OverdueMaintenance.run(spec, tenant, maintainedAtStart);
         }
     }
 
@@ -89,7 +91,7 @@ public final class SleepWork implements AutoCloseable {
         if (settled.filter(Settled::maintained).isPresent()) {
             return;
         }
-        if (OverdueMaintenance.run(spec, tenant)) {
+        if (OverdueMaintenance.run(spec, tenant, maintainedAtStart)) {
             // A command can fail or leave its table overdue, so only a later look without a finding counts.
             settleFrom(agent.call(STATEMENT_LIMIT, SleepWork::nextXid), () -> {});
         } else {

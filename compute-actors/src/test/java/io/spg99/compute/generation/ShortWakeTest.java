@@ -116,6 +116,23 @@ class ShortWakeTest {
         }
     }
 
+    /** A rewrite forgets the table's size, and counts no row as changed. */
+    @Test
+    void givenNothingLeftToDo_whenAWakeRewritesATable_thenItsSleepAnalyzesIt() throws Exception {
+        execute("CREATE TABLE loaded AS SELECT generate_series(1, 10000) AS n");
+        sleepUntilNothingIsLeft();
+        String rows = "SELECT reltuples FROM pg_class WHERE relname = 'loaded'";
+
+        wake(node);
+        execute("ALTER TABLE loaded ALTER n TYPE bigint");
+        assertEquals("-1", read(rows));
+        sleep();
+
+        wake(node);
+        assertEquals("10000", read(rows));
+        sleep();
+    }
+
     @Test
     void givenCommitPreparedAsTheOnlyWorkOfAWake_thenItsStopAndTheNextWakeDoEverything() throws Exception {
         sleepUntilNothingIsLeft();

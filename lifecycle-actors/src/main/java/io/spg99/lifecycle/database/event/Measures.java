@@ -105,6 +105,11 @@ public record Measures(
         return snapshotWait.filter(wait -> snapshotEnd.equals(Optional.of(wait.snapshot())));
     }
 
+    /** Returns the size of the WAL that waits. The archive has it uncompressed, and {@link #storedBytes} lacks it. */
+    public long waitingBytes() {
+        return currentWait().map(wait -> wait.end().minus(wait.snapshot())).orElse(0L);
+    }
+
     /** Returns that wait if it concerns all archived WAL after the newest snapshot, and there is some. */
     public Optional<SnapshotWait> waitOfArchive() {
         return currentWait()

@@ -198,7 +198,7 @@ public record HistoryPlan(Existing database, Measures known) {
                 .flatMap(point -> point.kept().stream())
                 .mapToLong(RestorePoint.Kept::ownBytes)
                 .sum();
-        return known.storedBytes().map(own -> own + Math.max(former + points, inheritedBytes()));
+        return known.storedBytes().map(own -> own + known.waitingBytes() + Math.max(former + points, inheritedBytes()));
     }
 
     /** Returns the part of {@link #storedBytes} that the current state does not need. */

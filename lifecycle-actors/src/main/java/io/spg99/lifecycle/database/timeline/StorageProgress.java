@@ -277,7 +277,9 @@ public final class StorageProgress {
         measures = measures.with(trim);
         if (trim.timelineId().equals(database.spec().timelineId())) {
             long shared = known.live().map(Measures.Live::shared).orElse(0L);
-            measures = measures.withStoredBytes(trim.storedBytes()).with(new Measures.Live(liveBytes, shared));
+            // A trim has counted all objects.
+            long withoutWaiting = Math.max(0, trim.storedBytes() - known.waitingBytes());
+            measures = measures.withStoredBytes(withoutWaiting).with(new Measures.Live(liveBytes, shared));
         }
     }
 

@@ -16,6 +16,7 @@ import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineReplaced;
 import io.spg99.lifecycle.database.event.DatabaseEvent.TunablesChanged;
 import io.spg99.lifecycle.database.event.Measures;
 import io.spg99.lifecycle.database.event.Replacement;
+import io.spg99.lifecycle.database.event.SnapshotWait;
 import io.spg99.lifecycle.model.Base;
 import io.spg99.lifecycle.model.Moment;
 import io.spg99.lifecycle.model.Retention;
@@ -110,6 +111,18 @@ class HistoryWindowTest {
         assertEquals(Optional.empty(), find(database, known, Moment.at(earliest.plus(-1))));
         assertTrue(find(database, known, Moment.at(keptFrom)).isPresent());
         assertEquals(Optional.of(650L), new HistoryPlan(database, known).storedBytes());
+    }
+
+    @Test
+    void theStoredBytesIncludeWalThatWaitsForItsSnapshot() {
+        Existing database = database(Duration.ZERO);
+        Measures known = database.measures();
+        Measures waiting = known.with(SnapshotWait.after(END, NOW, known).upTo(END.plus(9000), 1, Optional.of(NOW)));
+
+        assertEquals(Optional.of(1050L), new HistoryPlan(database, known).storedBytes());
+        assertEquals(Optional.of(10_050L), new HistoryPlan(database, waiting).storedBytes());
+        assertEquals(
+                Optional.of(1100L), new HistoryPlan(database, waiting.withSnapshot(END.plus(9000), 100)).storedBytes());
     }
 
     @Test

@@ -70,7 +70,9 @@ public final class Migrations {
             "revoked-certificates.sql",
             "kept-logins.sql",
             "login-roles.sql",
-            "labels.sql");
+            "labels.sql",
+            "usage-reports.sql",
+            "usage-months.sql");
 
     /** The number of each of the first scripts is also a version of the catalog, by which earlier releases know it. */
     private static final int NUMBERED = 9;

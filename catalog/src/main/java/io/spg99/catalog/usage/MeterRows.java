@@ -150,7 +150,7 @@ public final class MeterRows implements MeterStore {
         });
     }
 
-    /** Notes how much is stored, deletes old rows, and checks the plan's limits. Call it every minute. */
+    /** Notes how much is stored, deletes old rows, checks the plan's limits, and sums the usage. Call it every minute. */
     public CompletionStage<Done> tidy() {
         Instant now = clock.instant();
         return sql.change(connection -> {
@@ -168,7 +168,8 @@ public final class MeterRows implements MeterStore {
                         }
                     }
                 })
-                .thenCompose(done -> usage.look());
+                .thenCompose(done -> usage.look())
+                .thenCompose(done -> UsageMonths.catchUp(sql, now));
     }
 
     private static void forget(Connection connection, String what, Instant before) throws SQLException {

@@ -19,7 +19,7 @@ import io.spg99.catalog.sql.CatalogSettings;
 import io.spg99.catalog.sql.CatalogSql;
 import io.spg99.catalog.sql.Queries;
 import io.spg99.catalog.tenant.Tenant;
-import io.spg99.catalog.usage.UsageRows;
+import io.spg99.catalog.usage.UsageReports;
 import io.spg99.gateway.login.PoolMode;
 import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.model.DatabaseSpec;
@@ -257,9 +257,13 @@ class ManyDatabasesTest {
                 SELECT 'm' || n, 'u' || n % 10, 'u' || n % 10, 'm' || n, '2020-01-01Z', CASE WHEN n > 20 THEN timestamptz '2020-01-01Z' END
                 FROM generate_series(1, 2020) n;
                 INSERT INTO catalog.usage (database_id, hour, cu_seconds, stored_bytes)
-                SELECT id, created_at + n * interval '1 hour', 3600, CASE WHEN n <= 100 THEN n END
+                SELECT id, created_at + n * interval '1 hour', 3600, CASE WHEN n <= 100 THEN n::bigint << 30 END
                 FROM catalog.metered, generate_series(0, CASE WHEN deleted_at IS NULL THEN 600 ELSE 0 END) n WHERE id LIKE 'm%';
                 ANALYZE catalog.metered, catalog.usage""");
+        // The second call finds nothing to sum, and clears the index entries of the marks that the first has taken.
+        get(catalog.metrics().tidy());
+        get(catalog.metrics().tidy());
+        UsageReports reports = catalog.usage().reports();
         int hours = 10;
         Instant from = Instant.parse("2020-01-20T00:00:00Z");
         Instant to = from.plus(Duration.ofHours(hours));
@@ -267,18 +271,33 @@ class ManyDatabasesTest {
         Map.of(Optional.of("u1"), 2, Optional.<String>empty(), 20).forEach((tenant, databases) -> {
             for (int call = 0; call < CALLS; call++) {
                 long before = rowsRead();
-                UsageRows.Usage usage = get(catalog.usage().read(tenant, from, to));
+                UsageReports.Summary usage = get(reports.summary(
+                        new UsageReports.Question(tenant, Optional.empty(), Labels.NONE, from, to), PAGE, 0));
                 long rows = rowsRead() - before;
 
                 // Each of the two queries reads the period once.
                 assertTrue(rows <= 3L * databases * hours + 10, () -> rows + " rows were read for " + tenant);
                 assertEquals(databases, usage.databases().size());
-                assertEquals(100.0 * hours, usage.databases().getFirst().storedByteHours());
+                assertEquals(
+                        100.0 * hours,
+                        usage.databases().getFirst().amounts().storedGibHours().doubleValue());
                 assertEquals(hours, usage.times().size());
                 assertEquals(
-                        new UsageRows.OfTime(from, databases, 0), usage.times().getFirst());
+                        new UsageReports.OfTime(from, databases, 0),
+                        usage.times().getFirst());
             }
         });
+
+        // A month's page reads the sums of its databases, and none of their 600 hours.
+        Instant month = Instant.parse("2020-01-01T00:00:00Z");
+        UsageReports.Question bill = new UsageReports.Question(
+                Optional.empty(), Optional.empty(), Labels.NONE, month, month.plus(Duration.ofDays(31)));
+        long before = rowsRead();
+        UsageReports.Page page = get(reports.page(bill, "m", PAGE));
+        long rows = rowsRead() - before;
+
+        assertEquals(601, page.databases().getFirst().amounts().cuHours().doubleValue());
+        assertTrue(rows <= MOST_ROWS, () -> rows + " rows were read");
     }
 
     @Test

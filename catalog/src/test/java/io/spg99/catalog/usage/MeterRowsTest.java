@@ -29,6 +29,7 @@ import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.IdleTimeout;
 import io.spg99.lifecycle.model.Profile;
 import io.spg99.lifecycle.model.Tunables;
+import io.spg99.settings.Labels;
 import io.spg99.testrules.MutableClock;
 import io.spg99.testrules.Slow;
 import java.security.SecureRandom;
@@ -54,6 +55,7 @@ class MeterRowsTest {
 
     private static final SecureRandom RANDOM = new SecureRandom();
     private static final Instant START = Instant.parse("2026-12-18T06:00:00Z");
+    private static final long GIB = 1L << 30;
 
     private final MutableClock clock = new MutableClock();
     private final String url;
@@ -78,6 +80,12 @@ class MeterRowsTest {
                 Statement run = connection.createStatement()) {
             run.execute(statement);
         }
+    }
+
+    private UsageReports.Summary usage(Optional<String> tenantId, Instant from, Instant to) {
+        return get(catalog.usage()
+                .reports()
+                .summary(new UsageReports.Question(tenantId, Optional.empty(), Labels.NONE, from, to), 100, 0));
     }
 
     private MeterStore.Batch batch(List<MeterStore.Measured> measured, List<MeterStore.Used> used) {
@@ -221,7 +229,7 @@ class MeterRowsTest {
         assertEquals(Optional.of(1.0), points("15m").getFirst().sample().get(Figure.CPU_SECONDS));
         assertEquals(
                 1,
-                get(catalog.usage().read(Optional.empty(), START, START.plusSeconds(3600)))
+                usage(Optional.empty(), START, START.plusSeconds(3600))
                         .times()
                         .getFirst()
                         .cuHours());
@@ -244,8 +252,8 @@ class MeterRowsTest {
         Tenant other = get(catalog.tenants().create("other")).tenant();
         DatabaseSpec shop = database(acme, "shop");
         DatabaseSpec blog = database(other, "blog");
-        run("UPDATE catalog.database SET view = '{\"storage_bytes\": 1000, \"history_bytes\": 300}'"
-                + " WHERE name = 'shop'");
+        run("UPDATE catalog.database SET view = '{\"storage_bytes\": %d, \"history_bytes\": %d}' WHERE name = 'shop'"
+                .formatted(10 * GIB, 3 * GIB));
         get(catalog.metrics().tidy());
         use(shop.databaseId(), 0.25, 100);
         use(shop.databaseId(), 0.25, 100);
@@ -256,32 +264,28 @@ class MeterRowsTest {
         clock.set(START.plus(Duration.ofHours(4)));
         use(blog.databaseId(), 1, 0);
 
-        UsageRows.Usage all = get(catalog.usage().read(Optional.empty(), START, START.plus(Duration.ofHours(4))));
+        UsageReports.Summary all = usage(Optional.empty(), START, START.plus(Duration.ofHours(4)));
         assertEquals(
                 List.of("blog", "shop"),
-                all.databases().stream().map(UsageRows.OfDatabase::name).toList());
-        UsageRows.OfDatabase gone = all.databases().getLast();
-        assertEquals(0.5, gone.cuHours());
-        assertEquals(200, gone.egressBytes());
-        assertEquals(0, gone.storedBytes(), "it is deleted");
-        assertEquals(2000, gone.storedByteHours(), "1000 bytes for two hours");
-        assertEquals(0, gone.historyBytes());
-        assertEquals(600, gone.historyByteHours());
+                all.databases().stream().map(UsageReports.OfDatabase::name).toList());
+        UsageReports.OfDatabase gone = all.databases().getLast();
+        assertEquals(0.5, gone.amounts().cuHours().doubleValue());
+        assertEquals(200, gone.amounts().egressBytes());
+        assertEquals(0, gone.amounts().storedBytes(), "it is deleted");
+        assertEquals(20, gone.amounts().storedGibHours().doubleValue(), "10 GiB for two hours");
+        assertEquals(0, gone.amounts().historyBytes());
+        assertEquals(6, gone.amounts().historyGibHours().doubleValue());
         assertTrue(gone.deletedAt().isPresent());
-        assertEquals(List.of(new UsageRows.OfTime(START, 2.5, 200)), all.times());
+        assertEquals(List.of(new UsageReports.OfTime(START, 2.5, 200)), all.times());
 
-        UsageRows.Usage first = get(catalog.usage().read(Optional.of(acme.id()), START, START.plusSeconds(3600)));
+        UsageReports.Summary first = usage(Optional.of(acme.id()), START, START.plusSeconds(3600));
         assertEquals(1, first.databases().size());
-        assertEquals(1000, first.databases().getFirst().storedBytes());
-        assertEquals(1000, first.databases().getFirst().storedByteHours());
-        assertEquals(300, first.databases().getFirst().historyBytes());
+        assertEquals(10 * GIB, first.databases().getFirst().amounts().storedBytes());
+        assertEquals(10, first.databases().getFirst().amounts().storedGibHours().doubleValue());
+        assertEquals(3 * GIB, first.databases().getFirst().amounts().historyBytes());
         assertEquals(
                 List.of(),
-                get(catalog.usage()
-                                .read(
-                                        Optional.of(acme.id()),
-                                        START.plus(Duration.ofHours(3)),
-                                        START.plus(Duration.ofHours(4))))
+                usage(Optional.of(acme.id()), START.plus(Duration.ofHours(3)), START.plus(Duration.ofHours(4)))
                         .times());
     }
 
@@ -293,10 +297,10 @@ class MeterRowsTest {
         use(shop.databaseId(), 0.25, 0);
         Instant end = START.plus(Duration.ofDays(1));
 
-        UsageRows.Usage last = get(catalog.usage().read(Optional.empty(), clock.instant(), end));
-        UsageRows.Usage later = get(catalog.usage().read(Optional.empty(), START.plus(Duration.ofHours(2)), end));
+        UsageReports.Summary last = usage(Optional.empty(), clock.instant(), end);
+        UsageReports.Summary later = usage(Optional.empty(), START.plus(Duration.ofHours(2)), end);
 
-        assertEquals(0.25, last.databases().getFirst().cuHours());
+        assertEquals(0.25, last.databases().getFirst().amounts().cuHours().doubleValue());
         assertEquals(List.of(), later.databases());
     }
 

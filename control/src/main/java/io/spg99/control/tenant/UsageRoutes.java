@@ -7,14 +7,18 @@ import io.spg99.catalog.tenant.AccountPlan;
 import io.spg99.catalog.tenant.AccountRow;
 import io.spg99.catalog.tenant.Tenant;
 import io.spg99.catalog.tenant.TenantRows;
+import io.spg99.catalog.usage.UsageReports;
+import io.spg99.catalog.usage.UsageReports.Amounts;
+import io.spg99.catalog.usage.UsageReports.OfDatabase;
+import io.spg99.catalog.usage.UsageReports.Question;
 import io.spg99.catalog.usage.UsageRows;
-import io.spg99.catalog.usage.UsageRows.OfDatabase;
 import io.spg99.control.http.ApiError;
 import io.spg99.control.http.ApiRequest;
 import io.spg99.control.http.JsonBody;
 import io.spg99.control.http.Responses;
 import io.spg99.control.http.Route;
 import io.spg99.control.rule.CallerRights;
+import io.spg99.settings.Labels;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -23,10 +27,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.stream.Collectors;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 
 /** Shows what was used and how much the plan allows, and changes the plan. */
@@ -37,18 +39,56 @@ public record UsageRoutes(UsageRows rows, AccountRow accountRow, TenantRows tena
 
     private static final int DEFAULT_LIMIT = 100;
 
-    private static final long GIB = 1L << 30;
-
     public List<Route> routes() {
         return List.of(
-                Route.get("/v2/account/usage", this::get).query("from", "to", "tenant", "limit"),
+                Route.get("/v2/account/usage", this::summary)
+                        .query("from", "to", "tenant", "database", ApiRequest.LABEL, "limit", "offset"),
+                Route.get("/v2/account/usage/databases", this::page)
+                        .query("from", "to", "tenant", "database", ApiRequest.LABEL, "limit", "after"),
                 Route.post("/v2/account/plan", this::choose)
                         .forAdmins()
                         .forLimitedKeys()
                         .body(List.of("plan")));
     }
 
-    private CompletionStage<HttpResponse> get(ApiRequest request) {
+    private CompletionStage<HttpResponse> summary(ApiRequest request) {
+        int limit = limit(request);
+        long offset = request.offset();
+        return question(request)
+                .thenCompose(question -> rows.reports()
+                        .summary(question, limit, offset)
+                        .thenCombine(
+                                accountRow.read(),
+                                (usage, account) -> Responses.ok(json(usage, question, plan(request, account)))));
+    }
+
+    private CompletionStage<HttpResponse> page(ApiRequest request) {
+        int limit = limit(request);
+        String after = request.query("after").orElse("");
+        if (!after.matches("[\\w-]*")) {
+            throw ApiError.parameter("after", "must be the field \"next\" of the previous page");
+        }
+        return question(request)
+                .thenCompose(question -> rows.reports()
+                        .page(question, after, limit)
+                        .thenApply(page -> {
+                            Map<String, Object> json = period(question);
+                            json.put(
+                                    "items",
+                                    page.databases().stream()
+                                            .map(UsageRoutes::json)
+                                            .toList());
+                            json.put("limit", limit);
+                            json.put("next", page.next());
+                            return Responses.ok(json);
+                        }));
+    }
+
+    private static int limit(ApiRequest request) {
+        return (int) request.number("limit", DEFAULT_LIMIT, 1, ApiRequest.MAX_LIMIT);
+    }
+
+    private CompletionStage<Question> question(ApiRequest request) {
         Instant from = request.time("from").orElseGet(rows::month).truncatedTo(ChronoUnit.HOURS);
         Instant to = request.time("to").orElseGet(ClusterClock::now);
         Instant end = to.truncatedTo(ChronoUnit.HOURS).equals(to)
@@ -58,12 +98,23 @@ public record UsageRoutes(UsageRows rows, AccountRow accountRow, TenantRows tena
             throw ApiError.parameter("from", "must be before \"to\", by " + LONGEST.toDays() + " days at most")
                     .mentioning("to");
         }
-        int limit = (int) request.number("limit", DEFAULT_LIMIT, 1, ApiRequest.MAX_LIMIT);
+        Optional<List<String>> database = request.databaseFilter();
+        Labels labels = request.labels();
         return tenantId(request)
-                .thenCompose(tenantId -> rows.read(tenantId, from, end))
-                .thenCombine(
-                        accountRow.read(),
-                        (usage, account) -> Responses.ok(json(usage, from, end, limit, plan(request, account))));
+                .thenCompose(tenantId -> withKnownDatabase(new Question(tenantId, database, labels, from, end)));
+    }
+
+    /** A mistyped name must not look like a customer who has used nothing. */
+    private CompletionStage<Question> withKnownDatabase(Question question) {
+        if (question.database().isEmpty()) {
+            return CompletableFuture.completedStage(question);
+        }
+        return rows.reports().knowsDatabase(question).thenApply(known -> {
+            if (!known) {
+                throw ApiError.parameter("database", "does not name an existing or a deleted database");
+            }
+            return question;
+        });
     }
 
     /** Returns the only tenant whose usage counts, or empty for all. */
@@ -90,33 +141,24 @@ public record UsageRoutes(UsageRows rows, AccountRow accountRow, TenantRows tena
         return Optional.of(account.plan()).filter(plan -> request.key().scope() != KeyScope.TENANT);
     }
 
-    private static Map<String, Object> json(
-            UsageRows.Usage usage, Instant from, Instant to, int limit, Optional<String> plan) {
+    private static Map<String, Object> period(Question question) {
         Map<String, Object> json = new LinkedHashMap<>();
-        json.put("from", from);
-        json.put("to", to);
+        json.put("from", question.from());
+        json.put("to", question.to());
+        return json;
+    }
+
+    private static Map<String, Object> json(UsageReports.Summary usage, Question question, Optional<String> plan) {
+        Map<String, Object> json = period(question);
         json.put("plan", plan);
         json.put(
                 "limits",
                 plan.flatMap(AccountPlan::parse).flatMap(AccountPlan::limits).map(UsageRoutes::json));
-        json.putAll(sums(usage.databases()));
-        Map<String, List<OfDatabase>> tenants = usage.databases().stream()
-                .collect(Collectors.groupingBy(OfDatabase::tenant, TreeMap::new, Collectors.toList()));
-        json.put(
-                "tenants",
-                tenants.entrySet().stream()
-                        .limit(limit)
-                        .map(tenant -> {
-                            Map<String, Object> one = new LinkedHashMap<>();
-                            one.put("tenant", tenant.getKey());
-                            one.putAll(sums(tenant.getValue()));
-                            return one;
-                        })
-                        .toList());
-        json.put(
-                "databases",
-                usage.databases().stream().limit(limit).map(UsageRoutes::json).toList());
-        json.put("total", usage.databases().size());
+        json.putAll(json(usage.amounts()));
+        json.put("tenants", usage.tenants().stream().map(UsageRoutes::json).toList());
+        json.put("total_tenants", usage.tenantCount());
+        json.put("databases", usage.databases().stream().map(UsageRoutes::json).toList());
+        json.put("total", usage.databaseCount());
         json.put("times", usage.times().stream().map(UsageRoutes::json).toList());
         return json;
     }
@@ -130,24 +172,21 @@ public record UsageRoutes(UsageRows rows, AccountRow accountRow, TenantRows tena
         return json;
     }
 
-    private static Map<String, Object> sums(List<OfDatabase> databases) {
+    private static Map<String, Object> json(Amounts amounts) {
         Map<String, Object> json = new LinkedHashMap<>();
-        json.put("cu_hours", databases.stream().mapToDouble(OfDatabase::cuHours).sum());
-        json.put(
-                "storage_bytes",
-                databases.stream().mapToLong(OfDatabase::storedBytes).sum());
-        json.put(
-                "storage_gib_hours",
-                databases.stream().mapToDouble(OfDatabase::storedByteHours).sum() / GIB);
-        json.put(
-                "history_bytes",
-                databases.stream().mapToLong(OfDatabase::historyBytes).sum());
-        json.put(
-                "history_gib_hours",
-                databases.stream().mapToDouble(OfDatabase::historyByteHours).sum() / GIB);
-        json.put(
-                "egress_bytes",
-                databases.stream().mapToLong(OfDatabase::egressBytes).sum());
+        json.put("cu_hours", amounts.cuHours());
+        json.put("storage_bytes", amounts.storedBytes());
+        json.put("storage_gib_hours", amounts.storedGibHours());
+        json.put("history_bytes", amounts.historyBytes());
+        json.put("history_gib_hours", amounts.historyGibHours());
+        json.put("egress_bytes", amounts.egressBytes());
+        return json;
+    }
+
+    private static Map<String, Object> json(UsageReports.OfTenant tenant) {
+        Map<String, Object> json = new LinkedHashMap<>();
+        json.put("tenant", tenant.tenant());
+        json.putAll(json(tenant.amounts()));
         return json;
     }
 
@@ -156,12 +195,15 @@ public record UsageRoutes(UsageRows rows, AccountRow accountRow, TenantRows tena
         json.put("tenant", database.tenant());
         json.put("name", database.name());
         json.put("id", database.id());
+        json.put("parent_id", database.parentId());
+        json.put("labels", database.labels().pairs());
         json.put("deleted_at", database.deletedAt());
-        json.putAll(sums(List.of(database)));
+        json.put("rehearsal", database.rehearsal());
+        json.putAll(json(database.amounts()));
         return json;
     }
 
-    private static Map<String, Object> json(UsageRows.OfTime time) {
+    private static Map<String, Object> json(UsageReports.OfTime time) {
         Map<String, Object> json = new LinkedHashMap<>();
         json.put("at", time.since());
         json.put("cu_hours", time.cuHours());

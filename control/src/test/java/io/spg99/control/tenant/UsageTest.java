@@ -14,9 +14,11 @@ import io.spg99.lifecycle.metrics.Sample;
 import java.security.SecureRandom;
 import java.time.Clock;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -28,6 +30,7 @@ class UsageTest {
     private static final String ROOT = new Secrets(new SecureRandom()).apiKey();
     private static final ControlApi SERVICES = TestServices.with(ROOT, TreeMap::new);
     private static final TestApi API = TestApi.serve(SERVICES, ROOT);
+    private static final String PAGES = "/v2/account/usage/databases";
 
     private final MeterBook book = new MeterBook(SERVICES.catalog().metrics(), Clock.systemUTC());
 
@@ -144,6 +147,69 @@ class UsageTest {
         assertEquals(1, usage.at("/databases/0/cu_hours").asDouble());
         assertEquals(20, usage.at("/databases/0/egress_bytes").asLong());
         assertEquals(2.5, usage.path("cu_hours").asDouble());
+        assertEquals(
+                List.of("false", "false", "false", "true", "true"),
+                API.get(PAGES + "?tenant=rehearsed").json().findValuesAsText("rehearsal").stream()
+                        .sorted()
+                        .toList());
+    }
+
+    @Test
+    void givenLabelsAndPages_whenUsageIsAskedFor_thenEachDatabaseIsListedOnce() {
+        book.used(database("billed"), 3600, 0);
+        List<String> ids = new ArrayList<>();
+        for (String name : List.of("a", "b", "c")) {
+            String id = API.post(
+                            "/v2/tenants/billed/dbs", "{\"name\":\"%s\",\"labels\":{\"plan\":\"pro\"}}".formatted(name))
+                    .text("id");
+            book.used(id, 1200, 10);
+            ids.add(id);
+        }
+        write();
+        SERVICES.catalog()
+                .databases()
+                .remove(ids.getLast())
+                .toCompletableFuture()
+                .join();
+
+        JsonNode first = API.get(PAGES + "?label=plan=pro&limit=2").json();
+        JsonNode second = API.get(PAGES + "?label=plan=pro&limit=2&after="
+                        + first.path("next").asText())
+                .json();
+        assertEquals(
+                ids.stream().sorted().toList(),
+                Stream.of(first, second)
+                        .flatMap(page -> page.findValuesAsText("id").stream())
+                        .toList());
+        assertTrue(second.path("next").isNull());
+        JsonNode summary =
+                API.get("/v2/account/usage?label=plan=pro&limit=2&offset=2").json();
+        assertEquals(List.of("c"), summary.findValuesAsText("name"));
+        assertEquals("pro", summary.at("/databases/0/labels/plan").asText(), "a purge keeps the last labels");
+        assertEquals(3, summary.path("total").asInt());
+        assertEquals(1, summary.path("total_tenants").asInt());
+        assertEquals(0.999999, summary.path("cu_hours").asDouble(), "the sum of three rounded rows");
+
+        for (String route : List.of("/v2/account/usage", PAGES)) {
+            for (String database : List.of("c", ids.getLast())) {
+                assertEquals(
+                        List.of(ids.getLast()),
+                        API.get(route + "?database=billed/" + database).json().findValuesAsText("id"));
+            }
+            for (String wrong : List.of("database=billed/d", "database=c", "label=plan", "after=%00", "limit=501")) {
+                assertEquals(400, API.get(route + "?" + wrong).status(), wrong);
+            }
+        }
+        API.post("/v2/tenants", "{\"name\":\"curious\"}");
+        TestApi curious =
+                API.with(API.post("/v2/keys", "{\"name\":\"curious\",\"scope\":\"tenant\",\"tenant\":\"curious\"}")
+                        .text("secret"));
+        assertEquals(
+                "[]",
+                curious.get(PAGES + "?label=plan=pro").json().path("items").toString());
+        assertEquals(
+                curious.get(PAGES + "?database=billed/d").body(),
+                curious.get(PAGES + "?database=billed/a").body());
     }
 
     @Test

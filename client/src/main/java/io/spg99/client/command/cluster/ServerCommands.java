@@ -9,7 +9,6 @@ import io.spg99.client.io.Cells;
 import io.spg99.client.io.Failure;
 import io.spg99.client.io.Json;
 import io.spg99.client.io.TextInput;
-import io.spg99.client.option.TimeOptions;
 import io.spg99.settings.Plural;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -20,9 +19,6 @@ import java.util.regex.Pattern;
 
 /** The commands that concern the whole server, such as {@code status} and {@code usage}. */
 public final class ServerCommands {
-
-    /** No database can have this name. */
-    private static final String TOTAL = "(total)";
 
     private ServerCommands() {}
 
@@ -43,17 +39,7 @@ public final class ServerCommands {
                                 ServerCommands::console)
                         .option("--no-login", "Print only the address, at which the Console asks for an API key.")
                         .examples("", "--no-login"),
-                Command.of(
-                                "usage",
-                                "[TENANT]",
-                                "Show the usage by database, with a total for each tenant.",
-                                ServerCommands::usage)
-                        .option("--tenant TENANT", "Only the usage of this tenant, like the argument.")
-                        .option(
-                                "--from TIME",
-                                "The start: a date, a time, or how long ago (default: the first of this month).")
-                        .option("--to TIME", "The end (default: now). A date means the start of that day.")
-                        .examples("", "acme --from 2026-11-01 --to 2026-12-01"),
+                UsageCommand.command(),
                 Command.of("api", "METHOD PATH", "Send any request to the HTTP API.", ServerCommands::api)
                         .option("-d, --data JSON", "The request body; '-' reads it from standard input.")
                         .examples("GET /v2/tenants", "POST /v2/tenants -d '{\"name\": \"acme\"}'"));
@@ -139,47 +125,6 @@ public final class ServerCommands {
             throw call.api().failure("/v2/health", answer);
         }
         return Json.parse(answer.text());
-    }
-
-    private static void usage(Call call) {
-        String from = call.value("--from")
-                .map(text -> TimeOptions.past("--from", text))
-                .orElse("");
-        String to =
-                call.value("--to").map(text -> TimeOptions.past("--to", text)).orElse("");
-        Optional<String> tenant = call.argumentOrTenant();
-        if (tenant.filter(String::isBlank).isPresent()) {
-            throw Failure.wrongCall("the tenant's name is empty: leave it out for the usage of all tenants");
-        }
-        Json usage = call.api()
-                .get(Api.query(
-                        "/v2/account/usage", "from", from, "to", to, "tenant", tenant.orElse(""), "limit", "500"));
-        if (!call.output().isTable()) {
-            call.printOne(usage);
-            return;
-        }
-        List<Json> rows = new ArrayList<>(usage.items("databases"));
-        int listed = rows.size();
-        if (usage.items("tenants").size() > 1) {
-            usage.items("tenants").forEach(one -> rows.add(one.with("name", TOTAL)));
-        }
-        rows.add(usage.with("tenant", tenant.orElse("all")).with("name", TOTAL));
-        call.printList(
-                rows.stream().map(ServerCommands::rounded).toList(),
-                "TENANT=tenant",
-                "NAME=name",
-                "CU HOURS=cu_hours",
-                "STORAGE=storage_bytes",
-                "EGRESS=egress_bytes",
-                "DELETED=deleted_at");
-        if (usage.number("total") > listed) {
-            call.say("These are the %d largest of %s databases. The totals include all."
-                    .formatted(listed, usage.text("total")));
-        }
-    }
-
-    private static Json rounded(Json row) {
-        return row.with("cu_hours", String.format(Locale.ROOT, "%.2f", row.number("cu_hours")));
     }
 
     /** Prints the response body, also that of an error. */

@@ -122,10 +122,13 @@ public final class JobsCommand {
     private static void runs(Call call, String job) {
         String limit = call.value("--limit").orElse(DEFAULT_RUNS);
         String path = path(call.database()) + Api.path(idOf(call, job), "runs");
-        List<Json> runs = call.api().get(Api.query(path, "limit", limit)).items("items");
+        Json answer = call.api().get(Api.query(path, "limit", limit));
+        List<Json> runs = answer.items("items");
         call.printList(runs, RUNS);
         if (runs.isEmpty()) {
             call.say("The job has no recorded run.");
+        } else if (runs.size() == (int) answer.number("limit")) {
+            call.say("These are the newest runs. Older ones need a higher --limit, or the table cron.job_run_details.");
         }
     }
 

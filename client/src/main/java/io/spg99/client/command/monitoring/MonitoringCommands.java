@@ -211,6 +211,10 @@ public final class MonitoringCommands {
                                 .toList()
                         : rows,
                 running ? RUNNING : STATISTICS);
+        if (rows.size() < all.size() || (!running && !rows.isEmpty() && rows.size() == (int) queries.number("limit"))) {
+            call.say("The list ends at its limit of %d. --limit allows up to %d statements."
+                    .formatted(rows.size(), MOST_STATEMENTS));
+        }
         if (!queries.isNull("since")) {
             call.say("%s from %s to %s."
                     .formatted(

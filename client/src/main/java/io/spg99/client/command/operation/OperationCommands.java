@@ -7,9 +7,10 @@ import io.spg99.client.command.Watch;
 import io.spg99.client.io.Cells;
 import io.spg99.client.io.Failure;
 import io.spg99.client.io.Json;
-import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -20,7 +21,11 @@ import java.util.stream.Stream;
 public final class OperationCommands {
 
     private static final String PATH = "/v2/operations";
-    private static final String DEFAULT_LIMIT = "20";
+    private static final int DEFAULT_LIMIT = 20;
+    private static final int MAX_LIMIT = 100_000;
+
+    /** The API's largest page. */
+    private static final int PAGE = 500;
 
     private OperationCommands() {}
 
@@ -31,7 +36,7 @@ public final class OperationCommands {
                         "List restores, moves, imports and other long operations, newest first.",
                         OperationCommands::list)
                 .option("--state running|succeeded|failed|cancelled", "List only operations in this state.")
-                .option("--limit N", "How many to list (default: " + DEFAULT_LIMIT + ", at most 500).")
+                .option("--limit N", "How many to list (default: " + DEFAULT_LIMIT + ").")
                 .option("--id ID", "Show only this operation, with all of its fields.")
                 .examples("", "acme/shop", "--state failed");
     }
@@ -72,14 +77,8 @@ public final class OperationCommands {
             call.printOne(operation);
             return;
         }
-        List<String> query =
-                new ArrayList<>(List.of("limit", call.value("--limit").orElse(DEFAULT_LIMIT)));
-        call.optionalArgument(0)
-                .ifPresent(
-                        name -> query.addAll(List.of("database", call.database().toString())));
-        call.value("--state").ifPresent(state -> query.addAll(List.of("state", state)));
-        List<Json> operations =
-                call.api().get(Api.query(PATH, query.toArray(String[]::new))).items("items");
+        Json newest = newest(call);
+        List<Json> operations = newest.items("items");
         if (operations.isEmpty() && call.optionalArgument(0).isPresent()) {
             // A mistyped name then gets its error. A deleted database still has its operations.
             call.api().get(call.database().path());
@@ -97,6 +96,29 @@ public final class OperationCommands {
                 "TARGET=target",
                 "STATE=state",
                 "NOTE=note");
+        if (newest.number("total") > operations.size()) {
+            call.say("These are the newest %d of %s operations. To see more, raise --limit."
+                    .formatted(operations.size(), newest.text("total")));
+        }
+    }
+
+    /** Returns the last page, with the items of all pages. A new operation moves others to the next page. */
+    private static Json newest(Call call) {
+        int limit = call.limit(MAX_LIMIT).orElse(DEFAULT_LIMIT);
+        String database =
+                call.optionalArgument(0).map(_ -> call.database().toString()).orElse("");
+        String path = Api.query(
+                PATH, "database", database, "state", call.value("--state").orElse(""));
+        Map<String, Json> byId = new LinkedHashMap<>();
+        int offset = 0;
+        Json page;
+        do {
+            String size = String.valueOf(Math.min(PAGE, limit - byId.size()));
+            page = call.api().get(Api.query(path, "limit", size, "offset", String.valueOf(offset)));
+            page.items("items").forEach(operation -> byId.put(operation.text("id"), operation));
+            offset += page.items("items").size();
+        } while (!page.items("items").isEmpty() && byId.size() < limit && offset < page.number("total"));
+        return page.with("items", Json.list(List.copyOf(byId.values())));
     }
 
     private static Json name(Json operation) {

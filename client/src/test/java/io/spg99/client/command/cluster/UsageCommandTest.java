@@ -41,7 +41,8 @@ class UsageCommandTest {
     }
 
     private static Api.Answer page(String next, String... rows) {
-        return new Api.Answer(200, "{%s, \"items\": [%s], \"next\": %s}".formatted(PERIOD, String.join(",", rows), next));
+        return new Api.Answer(
+                200, "{%s, \"items\": [%s], \"next\": %s}".formatted(PERIOD, String.join(",", rows), next));
     }
 
     private static String row(String tenant, String name, String labels, String cuHours, boolean rehearsal) {
@@ -59,8 +60,7 @@ class UsageCommandTest {
                 acme,shop,id-shop,id-template,"plan=pro,ring=1",,0.100000,9007199254740993,0.500000,0,0.000000,7
                 demo,=app,id-=app,id-template,,,0.000001,9007199254740993,0.500000,0,0.000000,7
                 acme,(rehearsals),(rehearsals),,,2026-11-02T00:00:00Z,2.200000,18014398509481986,1.000000,0,0.000000,14
-                """.replace("\n", "\r\n"),
-                platform.run("usage", "-o", "csv").out());
+                """.replace("\n", "\r\n"), platform.run("usage", "-o", "csv").out());
         assertEquals(
                 List.of(
                         PAGES + "?limit=500",
@@ -81,7 +81,8 @@ class UsageCommandTest {
         assertEquals("2.300000", report.items("tenants").getFirst().text("cu_hours"));
         assertEquals("standard_payg", report.text("plan"));
 
-        Map<String, Object> yaml = new Yaml().load(platform.run("usage", "-o", "yaml").out());
+        Map<String, Object> yaml =
+                new Yaml().load(platform.run("usage", "-o", "yaml").out());
         assertEquals(new Yaml().<Object>load(report.line()), yaml);
 
         assertEquals(
@@ -96,7 +97,8 @@ class UsageCommandTest {
                 platform.run("usage")
                         .out()
                         .lines()
-                        .map(line -> String.join(" ", List.of(line.split(" +", -1)).subList(0, 3)))
+                        .map(line ->
+                                String.join(" ", List.of(line.split(" +", -1)).subList(0, 3)))
                         .toList());
     }
 
@@ -120,6 +122,8 @@ class UsageCommandTest {
         platform.answers.put(PAGES, page("null"));
         Outcome none = platform.run("usage", "--label", "plan=gold", "-o", "csv");
         assertEquals(1, none.out().lines().count());
-        assertEquals("No database with plan=gold has usage in this period.", none.err().strip());
+        assertEquals(
+                "No database with plan=gold has usage in this period.",
+                none.err().strip());
     }
 }

@@ -11,13 +11,16 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -32,6 +35,9 @@ public record RepeatedPurges(Path data, Databases databases) {
     private static final Logger LOG = LoggerFactory.getLogger(RepeatedPurges.class);
 
     private static final String FILE = "purged-databases";
+
+    /** A node that starts waits for this long, and then opens its API. */
+    private static final Duration ANSWER_LIMIT = Duration.ofSeconds(30);
 
     /** Replaces the list of the databases to purge. */
     static void write(Path data, Collection<String> ids) throws IOException {
@@ -56,14 +62,17 @@ public record RepeatedPurges(Path data, Databases databases) {
             }
             write(data, left);
             return left.isEmpty();
-        } catch (IOException | CompletionException e) {
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return false;
+        } catch (IOException | ExecutionException | TimeoutException e) {
             // If one actor does not answer, the node must not wait as long for each of the others.
             LOG.warn("cannot repeat the purges from before the recovery, will retry: reason={}", e.toString());
             return false;
         }
     }
 
-    private boolean purge(String id) {
+    private boolean purge(String id) throws InterruptedException, ExecutionException, TimeoutException {
         DatabaseReply reply = databases
                 .describe(id)
                 .thenCompose(found -> found instanceof DatabaseReply.Described described
@@ -71,7 +80,7 @@ public record RepeatedPurges(Path data, Databases databases) {
                         : CompletableFuture.completedStage(found))
                 .thenCompose(unprotected -> databases.purge(id, true))
                 .toCompletableFuture()
-                .join();
+                .get(ANSWER_LIMIT.toSeconds(), TimeUnit.SECONDS);
         if (reply instanceof DatabaseReply.Accepted || reply instanceof DatabaseReply.NotFound) {
             return true;
         }

@@ -2,6 +2,7 @@ package io.spg99.client;
 
 import io.spg99.client.api.Http;
 import io.spg99.client.apply.ApplyCommand;
+import io.spg99.client.apply.InventoryCommand;
 import io.spg99.client.command.Command;
 import io.spg99.client.command.CommandLine;
 import io.spg99.client.command.access.GrantCommands;
@@ -114,7 +115,11 @@ public final class Main {
                         PointCommands.all().stream(),
                         Stream.of(OperationCommands.list(), OperationCommands.cancel()),
                         TimelineCommands.all().stream(),
-                        Stream.of(EachCommand.command(), ApplyCommand.command(), McpCommand.command()),
+                        Stream.of(
+                                EachCommand.command(),
+                                ApplyCommand.command(),
+                                InventoryCommand.command(),
+                                McpCommand.command()),
                         ProfileCommands.all().stream(),
                         Stream.of(Completion.command(), Completion.candidates(Main::commands)))
                 .flatMap(all -> all)

@@ -61,6 +61,7 @@ class FullOutputTest {
             Map.entry("point delete", "acme/shop old --json"),
             Map.entry("operations cancel", "1 --json"),
             Map.entry("apply", "-f platform.yaml --json"),
+            Map.entry("inventory", "shop"),
             Map.entry("db start", "acme/shop"),
             Map.entry("db stop", "acme/shop"),
             Map.entry("db restart", "acme/shop"),

@@ -49,6 +49,8 @@ class RepeatedOptionsTest {
                         "--exclude-schema",
                         "--ignore-roles",
                         "--preload-libraries",
+                        "--prune-branches-of",
+                        "--tenant",
                         "--remove-claim",
                         "--remove-label",
                         "--roles"),

@@ -1,33 +1,24 @@
 package io.spg99.client.apply;
 
-import io.spg99.client.api.Api;
 import io.spg99.client.api.DatabaseName;
 import io.spg99.client.apply.PlannedChange.Kind;
 import io.spg99.client.command.Call;
 import io.spg99.client.command.Command;
 import io.spg99.client.command.Watch;
-import io.spg99.client.command.database.TenantCommands;
 import io.spg99.client.database.DatabaseWaits;
 import io.spg99.client.database.KeptDatabases;
+import io.spg99.client.io.Cells;
 import io.spg99.client.io.Failure;
 import io.spg99.client.io.Json;
 import io.spg99.client.option.HistoryRetention;
 import io.spg99.client.option.IsolationSetting;
 import io.spg99.client.option.PointSchedules;
-import io.spg99.client.option.PostgresOptions;
-import io.spg99.client.option.SettingValues;
+import io.spg99.settings.Plural;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.Set;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /** {@code spg99 apply}: checks a file, prints how the platform differs from it, and makes those changes. */
 public final class ApplyCommand {
@@ -40,26 +31,41 @@ public final class ApplyCommand {
         return Watch.withLongTimeout(command, "Stop waiting for a new branch after this long, with exit code 5")
                 .option("-f, --file FILE", "The file, in YAML or JSON; '-' is standard input.")
                 .option("--dry-run", "Check the file and print the changes, but do not make them.")
+                .option("--exit-code", "With --dry-run, exit with 3 if there are changes. Errors have other codes.")
                 .option(
                         "--prune",
                         "Also delete the tenants and databases that the file does not name, except branches; with 'grants', also grants.")
+                .option(
+                        "--prune-branches-of LIST",
+                        "Delete the branches of each TENANT/DB that the file does not name, unless they expire or are masked.")
                 .option("-y, --yes", "Do not ask before databases or history are deleted.")
-                .examples("-f platform.yaml", "-f platform.yaml --prune --dry-run");
+                .examples(
+                        "-f platform.yaml",
+                        "-f platform.yaml --prune --dry-run --exit-code",
+                        "-f customers.yaml --prune-branches-of shop/customer_template");
     }
 
     private static void run(Call call) throws IOException {
+        if (call.has("--exit-code") && !call.has("--dry-run")) {
+            throw Failure.wrongCall("--exit-code needs --dry-run");
+        }
+        List<DatabaseName> templates = call.value("--prune-branches-of").stream()
+                .flatMap(list -> Stream.of(list.split(",", -1)))
+                .map(name -> DatabaseName.parse(name.strip()))
+                .toList();
         DesiredState wanted = DesiredState.read(call.caller(), call.required("--file"));
         if (call.has("--prune") && wanted.tenants().isEmpty() && wanted.grants().isEmpty()) {
             throw Failure.failed("the file names no tenant: --prune would delete all tenants and databases");
         }
         String server = call.serverUrl();
-        List<PlannedChange> changes;
+        ApplyPlan plan;
         try {
-            changes = differencesWithGrants(call.api(), wanted, call.has("--prune"));
-            ApplyPreflight.check(call.api(), changes);
+            plan = ApplyPlan.of(call.api(), wanted, call.has("--prune"), templates);
+            ApplyPreflight.check(call.api(), plan.changes());
         } catch (Failure e) {
             throw e.with("nothing was changed");
         }
+        List<PlannedChange> changes = plan.changes();
         call.printList(
                 changes.stream().map(PlannedChange::row).toList(),
                 "CHANGE=change",
@@ -67,6 +73,10 @@ public final class ApplyCommand {
                 "NAME=name",
                 "SETTINGS=settings");
         call.caller().out().flush();
+        if (call.has("--prune") && !plan.keptBranches().isEmpty()) {
+            call.say("--prune keeps the branches that the file does not name: %s. See --prune-branches-of."
+                    .formatted(Cells.some(plan.keptBranches())));
+        }
         if (changes.isEmpty()) {
             call.say("Nothing to change on " + server + ".");
             return;
@@ -80,6 +90,10 @@ public final class ApplyCommand {
                     change -> PointSchedules.loss(call.api(), DatabaseName.parse(change.name()), change.body())
                             .ifPresent(call::say));
             call.say("Nothing was changed on " + server + ": this is a dry run.");
+            if (call.has("--exit-code")) {
+                throw Failure.different(
+                        "the platform needs %s to match the file".formatted(Plural.of(changes.size(), "change")));
+            }
             return;
         }
         List<String> doomed = changes.stream()
@@ -140,141 +154,5 @@ public final class ApplyCommand {
             }
             made++;
         }
-    }
-
-    /** A grant needs its tenant or database, and ends with it. A file with only grants prunes no tenant. */
-    private static List<PlannedChange> differencesWithGrants(Api api, DesiredState wanted, boolean prune) {
-        List<PlannedChange> others =
-                differences(api, wanted, prune && !wanted.tenants().isEmpty());
-        List<PlannedChange> changes = new ArrayList<>(others);
-        int firstDeletion =
-                (int) others.stream().filter(change -> !change.deletes()).count();
-        wanted.grants().ifPresent(grants -> changes.addAll(firstDeletion, GrantChanges.of(api, grants, prune, others)));
-        return changes;
-    }
-
-    /** Deletions come last, so that nothing is lost if an earlier change fails. */
-    private static List<PlannedChange> differences(Api api, DesiredState wanted, boolean prune) {
-        Map<String, Json> tenants = Json.byName(api.all("/v2/tenants"));
-        List<PlannedChange> changes = new ArrayList<>();
-        Map<String, Json> defaults = wanted.resetsAny() ? SettingValues.defaults(api) : Map.of();
-        List<PlannedChange> deletions = new ArrayList<>();
-        for (DesiredState.Tenant tenant : wanted.tenants()) {
-            String path = Api.path("v2", "tenants", tenant.name(), "dbs");
-            Json found = tenants.remove(tenant.name());
-            Map<String, Json> databases = new LinkedHashMap<>();
-            if (found == null) {
-                Json body = Json.object().with("name", tenant.name());
-                changes.add(new PlannedChange(Kind.CREATE_TENANT, tenant.name(), "", "/v2/tenants", body));
-            } else {
-                requireNotDeleting(tenant.name(), found);
-                databases.putAll(Json.byName(api.all(path)));
-            }
-            requireParents(tenant, databases);
-            for (DesiredState.Database database : tenant.databases()) {
-                difference(tenant.name(), withDefaults(database, defaults), databases.remove(database.name()))
-                        .ifPresent(changes::add);
-            }
-            tenant.databases().forEach(database -> database.parent().ifPresent(databases::remove));
-            // Most branches are previews that no file declares, so a branch is not pruned when the file omits it.
-            databases.values().removeIf(database -> !database.isNull("parent"));
-            for (Json database : living(databases)) {
-                deletions.add(new PlannedChange(
-                        Kind.DELETE_DATABASE,
-                        tenant.name() + "/" + database.text("name"),
-                        "",
-                        DatabaseName.pathById(database),
-                        Json.NULL));
-            }
-        }
-        if (prune) {
-            changes.addAll(deletions);
-            living(tenants).forEach(tenant -> changes.add(tenantDeletion(api, tenant)));
-        }
-        return changes;
-    }
-
-    /** An existing branch needs no parent any more, because it outlives its parent. */
-    private static void requireParents(DesiredState.Tenant tenant, Map<String, Json> existing) {
-        Set<String> known = new HashSet<>();
-        living(existing).forEach(database -> known.add(database.text("name")));
-        for (DesiredState.Database database : tenant.databases()) {
-            String name = tenant.name() + "/" + database.name();
-            Json found = existing.get(database.name());
-            database.parent().ifPresent(parent -> {
-                if (found == null && !known.contains(parent)) {
-                    throw Failure.failed("its parent '%s' is neither in the file nor on the server".formatted(parent))
-                            .about(name);
-                }
-                if (found != null && !found.text("parent").equals(parent)) {
-                    throw Failure.failed("it exists, and is not a branch of '%s': remove 'from', or delete it first"
-                                    .formatted(parent))
-                            .about(name);
-                }
-            });
-            known.add(database.name());
-        }
-    }
-
-    /** Replaces each "default" with its value, so that a second run finds nothing to change. */
-    private static DesiredState.Database withDefaults(DesiredState.Database database, Map<String, Json> defaults) {
-        Map<String, Json> settings = new LinkedHashMap<>(database.settings());
-        settings.replaceAll(
-                (field, value) -> value.equals(SettingValues.RESET) ? defaults.getOrDefault(field, value) : value);
-        return new DesiredState.Database(database.name(), database.parent(), settings);
-    }
-
-    private static PlannedChange tenantDeletion(Api api, Json tenant) {
-        String name = tenant.text("name");
-        List<String> lost = living(Json.byName(api.all(Api.path("v2", "tenants", name, "dbs")))).stream()
-                .map(database -> database.text("name"))
-                .toList();
-        String details = lost.isEmpty() ? "" : "with " + String.join(", ", lost);
-        return new PlannedChange(
-                Kind.DELETE_TENANT, name, details, TenantCommands.pathById(tenant) + "?cascade=true", Json.NULL);
-    }
-
-    private static Optional<PlannedChange> difference(
-            String tenant, DesiredState.Database wanted, @Nullable Json found) {
-        String name = tenant + "/" + wanted.name();
-        String list = Api.path("v2", "tenants", tenant, "dbs");
-        if (found != null) {
-            requireNotDeleting(name, found);
-        }
-        try {
-            if (found == null) {
-                SettingsChange settings = SettingsChange.ofNew(wanted.settings());
-                Json body = settings.body().with("name", wanted.name());
-                wanted.parent()
-                        .ifPresent(parent -> body.with("from", Json.object().with("database", parent)));
-                String details = Stream.concat(
-                                wanted.parent().map(parent -> "branch of " + parent).stream(),
-                                Stream.of(settings.description()).filter(text -> !text.isEmpty()))
-                        .collect(Collectors.joining(", "));
-                return Optional.of(new PlannedChange(Kind.CREATE_DATABASE, name, details, list, body));
-            }
-            SettingsChange settings = SettingsChange.of(found, wanted.settings());
-            PostgresOptions.requireSame(found, settings.body());
-            String path = list + Api.path(wanted.name());
-            return Optional.of(settings.differences())
-                    .filter(details -> !details.isEmpty())
-                    .map(details -> new PlannedChange(Kind.CHANGE_DATABASE, name, details, path, settings.body()));
-        } catch (Failure e) {
-            throw e.about(name);
-        }
-    }
-
-    private static void requireNotDeleting(String name, Json object) {
-        if (isDeleting(object)) {
-            throw Failure.failed(name + " is still being deleted: try again when it is gone");
-        }
-    }
-
-    private static boolean isDeleting(Json object) {
-        return object.text("state").equals("deleting");
-    }
-
-    private static List<Json> living(Map<String, Json> objects) {
-        return objects.values().stream().filter(object -> !isDeleting(object)).toList();
     }
 }

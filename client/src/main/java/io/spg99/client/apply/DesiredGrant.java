@@ -1,16 +1,15 @@
 package io.spg99.client.apply;
 
-import static io.spg99.client.apply.DesiredState.isNothing;
-import static io.spg99.client.apply.DesiredState.line;
-import static io.spg99.client.apply.DesiredState.text;
-import static io.spg99.client.apply.DesiredState.wrong;
+import static io.spg99.client.apply.YamlFile.isNothing;
+import static io.spg99.client.apply.YamlFile.line;
+import static io.spg99.client.apply.YamlFile.text;
+import static io.spg99.client.apply.YamlFile.wrong;
 
 import io.spg99.base.time.Durations;
 import io.spg99.client.command.access.KeyCommands;
 import io.spg99.client.io.Json;
 import java.time.Duration;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -19,7 +18,6 @@ import org.yaml.snakeyaml.nodes.MappingNode;
 import org.yaml.snakeyaml.nodes.Node;
 import org.yaml.snakeyaml.nodes.NodeTuple;
 import org.yaml.snakeyaml.nodes.SequenceNode;
-import org.yaml.snakeyaml.nodes.Tag;
 
 /**
  * A grant in the file of {@code spg99 apply}. The file states it completely: a field that is left out has its default.
@@ -55,7 +53,7 @@ record DesiredGrant(String name, Json terms) {
                         .with(
                                 "lasting",
                                 optional(fields, "lasting")
-                                        .map(DesiredGrant::flag)
+                                        .map(node -> YamlFile.flag("lasting", node))
                                         .orElse(false))
                         .with(
                                 "key_lifetime",
@@ -81,9 +79,7 @@ record DesiredGrant(String name, Json terms) {
         Json claims = Json.object();
         for (NodeTuple pair : map.getValue()) {
             String name = text(pair.getKeyNode());
-            if (claims.has(name)
-                    || isNothing(pair.getValueNode())
-                    || text(pair.getValueNode()).isBlank()) {
+            if (isNothing(pair.getValueNode()) || text(pair.getValueNode()).isBlank()) {
                 throw wrong(line(pair.getKeyNode()), "the claim '%s' needs exactly one value".formatted(name));
             }
             claims.with(name, text(pair.getValueNode()));
@@ -132,7 +128,7 @@ record DesiredGrant(String name, Json terms) {
             throw wrong(line(node), "branches_of decides what the keys may do: remove can");
         }
         String words = node instanceof SequenceNode list
-                ? list.getValue().stream().map(DesiredState::text).collect(Collectors.joining(","))
+                ? list.getValue().stream().map(YamlFile::text).collect(Collectors.joining(","))
                 : text(node);
         boolean oneTenant = scope.equals("tenant");
         List<Json> given = KeyCommands.permissions(words.isEmpty() ? "none" : words, oneTenant)
@@ -150,13 +146,6 @@ record DesiredGrant(String name, Json terms) {
             throw wrong(line(node), "sql must be none, read, owner or role:NAME");
         }
         return text(node);
-    }
-
-    private static boolean flag(Node node) {
-        if (!node.getTag().equals(Tag.BOOL)) {
-            throw wrong(line(node), "lasting must be true or false");
-        }
-        return List.of("true", "yes", "on").contains(text(node).toLowerCase(Locale.ROOT));
     }
 
     private static Json lifetime(Node node) {

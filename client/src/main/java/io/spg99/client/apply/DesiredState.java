@@ -1,5 +1,10 @@
 package io.spg99.client.apply;
 
+import static io.spg99.client.apply.YamlFile.isNothing;
+import static io.spg99.client.apply.YamlFile.line;
+import static io.spg99.client.apply.YamlFile.text;
+import static io.spg99.client.apply.YamlFile.wrong;
+
 import io.spg99.client.io.Cells;
 import io.spg99.client.io.Failure;
 import io.spg99.client.io.Json;
@@ -11,19 +16,16 @@ import io.spg99.settings.DatabaseSetting;
 import io.spg99.settings.Labels;
 import io.spg99.settings.ValueType;
 import java.io.IOException;
-import java.io.StringReader;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
-import org.yaml.snakeyaml.Yaml;
-import org.yaml.snakeyaml.error.MarkedYAMLException;
-import org.yaml.snakeyaml.error.YAMLException;
 import org.yaml.snakeyaml.nodes.MappingNode;
 import org.yaml.snakeyaml.nodes.Node;
 import org.yaml.snakeyaml.nodes.NodeTuple;
@@ -32,29 +34,35 @@ import org.yaml.snakeyaml.nodes.SequenceNode;
 import org.yaml.snakeyaml.nodes.Tag;
 
 /**
- * The tenants, databases and grants that the file of {@code spg99 apply} declares. The parser accepts files as people
- * type them: with tabs, a byte order mark, Windows line ends, and lists or maps. It rejects an invalid file, naming the
- * line, before anything is changed.
+ * The tenants, databases and grants that the file of {@code spg99 apply} declares. The parser accepts lists or maps.
+ * It rejects an invalid file, naming the line, before anything is changed.
  *
  * @param grants empty if the file leaves the grants alone
+ * @param partial whether {@code --prune} leaves the other tenants and their grants alone
  */
-public record DesiredState(List<Tenant> tenants, Optional<List<DesiredGrant>> grants) {
+public record DesiredState(List<Tenant> tenants, Optional<List<DesiredGrant>> grants, boolean partial) {
 
     private static final Pattern NAME = Pattern.compile("[A-Za-z_][A-Za-z0-9_$-]{0,62}");
 
     /** The Gateway's admin console and the agent's database have these names. */
     private static final Set<String> RESERVED = Set.of("spg99", "spg99-agent");
 
-    /** The most common width of a tab in editors. Any width works if a file uses tabs consistently. */
-    private static final int TAB = 8;
+    /** The plan for this many new tenants and databases still fits into the client's heap. */
+    private static final int MOST_OBJECTS = 100_000;
+
+    /** A key of the top level that begins with this only holds anchors. */
+    private static final String SHARED = "x-";
 
     private static final String FROM = "from";
 
     private static final Map<String, String> EXAMPLES =
             Map.of("tenant", "databases: [shop]", "database", "size: L2", "grant", "provider: company");
 
-    /** @param databases a parent comes before its branches */
-    record Tenant(String name, List<Database> databases) {}
+    /**
+     * @param locale the sort order of its new databases, if the file names it
+     * @param databases a parent comes before its branches
+     */
+    record Tenant(String name, Optional<Json> locale, List<Database> databases) {}
 
     /**
      * @param parent present for a branch
@@ -72,74 +80,49 @@ public record DesiredState(List<Tenant> tenants, Optional<List<DesiredGrant>> gr
     }
 
     public static DesiredState parse(byte[] file) {
-        // Text from a web page has no-break spaces, which YAML does not treat as spaces. No valid value has one.
-        String text = spaced(TextInput.decode(file).replace('\u00A0', ' '));
-        Node root;
-        try {
-            root = new Yaml().compose(new StringReader(text));
-        } catch (MarkedYAMLException e) {
-            String problem = e.getProblem() == null ? "it cannot be read" : e.getProblem();
-            throw e.getProblemMark() == null
-                    ? Failure.failed(problem)
-                    : wrong(e.getProblemMark().getLine() + 1, problem);
-        } catch (YAMLException e) {
-            throw Failure.failed(String.valueOf(e.getMessage()));
-        }
-        if (root == null) {
-            throw Failure.failed("it is empty: it must name tenants");
-        }
-        if (root instanceof ScalarNode) {
+        Node root = YamlFile.read(file).orElseThrow(() -> Failure.failed("it is empty: it must name tenants"));
+        if (!(root instanceof MappingNode map)) {
             throw wrong(line(root), "expected the fields tenants, grants");
         }
-        Map<String, Node> top = fields(root, List.of("tenants", "grants"));
-        if (top.isEmpty()) {
+        map.getValue().removeIf(pair -> text(pair.getKeyNode()).startsWith(SHARED));
+        Map<String, Node> top = fields(root, List.of("tenants", "grants", "partial", SHARED + "NAME for anchors"));
+        if (!top.containsKey("tenants") && !top.containsKey("grants")) {
             throw wrong(line(root), "field 'tenants' is missing");
         }
         return new DesiredState(
-                Optional.ofNullable(top.get("tenants")).stream()
-                        .flatMap(node -> entries(node, "tenant").stream())
-                        .map(tenant -> new Tenant(tenant.name(), databases(tenant)))
-                        .toList(),
+                Optional.ofNullable(top.get("tenants"))
+                        .map(DesiredState::tenants)
+                        .orElse(List.of()),
                 Optional.ofNullable(top.get("grants"))
                         .map(node -> entries(node, "grant").stream()
                                 .map(DesiredGrant::parse)
-                                .toList()));
+                                .toList()),
+                Optional.ofNullable(top.get("partial"))
+                        .filter(node -> YamlFile.flag("partial", node))
+                        .isPresent());
     }
 
-    /**
-     * Replaces tabs with spaces, because YAML allows no tabs. No valid value has one, so they can only be white space.
-     */
-    private static String spaced(String text) {
-        if (text.indexOf('\t') < 0) {
-            return text;
+    private static List<Tenant> tenants(Node node) {
+        List<Tenant> tenants = new ArrayList<>();
+        int objects = 0;
+        for (Entry entry : entries(node, "tenant")) {
+            Map<String, Node> fields = fields(entry.content(), List.of("name", "databases", "locale"));
+            List<Database> databases = databases(entry, fields);
+            objects += 1 + databases.size();
+            requireRoom(objects, entry.line());
+            tenants.add(new Tenant(
+                    entry.name(), Optional.ofNullable(settings(fields).get("locale")), databases));
         }
-        boolean spaces = text.lines().anyMatch(line -> line.matches(" +[^ #].*"));
-        StringBuilder spaced = new StringBuilder();
-        int number = 0;
-        for (String line : text.split("\n", -1)) {
-            number++;
-            if (spaces && line.matches("\\s*\t\\s*[^\\s#].*") && !isFlow(text)) {
-                throw wrong(number, "it is indented with a tab, other lines with spaces: use one of them");
-            }
-            int column = 0;
-            for (int i = 0; i < line.length(); i++) {
-                char c = line.charAt(i);
-                int width = c == '\t' ? TAB - column % TAB : 1;
-                spaced.repeat(c == '\t' ? " " : String.valueOf(c), width);
-                column += width;
-            }
-            spaced.append('\n');
+        return List.copyOf(tenants);
+    }
+
+    private static void requireRoom(int objects, int line) {
+        if (objects > MOST_OBJECTS) {
+            throw wrong(line, String.format(Locale.ROOT, "the file has more than %,d names: split it", MOST_OBJECTS));
         }
-        return spaced.toString();
     }
 
-    /** Returns true for JSON, in which indentation has no meaning. */
-    private static boolean isFlow(String text) {
-        return text.stripLeading().startsWith("{");
-    }
-
-    private static List<Database> databases(Entry tenant) {
-        Map<String, Node> fields = fields(tenant.content(), List.of("name", "databases"));
+    private static List<Database> databases(Entry tenant, Map<String, Node> fields) {
         Node databases = fields.get("databases");
         List<Database> found = new ArrayList<>();
         if (databases != null) {
@@ -203,6 +186,7 @@ public record DesiredState(List<Tenant> tenants, Optional<List<DesiredGrant>> gr
                 }
             }
         }
+        requireRoom(entries.size(), line(node));
         Map<String, Integer> lines = new LinkedHashMap<>();
         for (Entry entry : entries) {
             if (!NAME.matcher(entry.name()).matches()) {
@@ -305,7 +289,7 @@ public record DesiredState(List<Tenant> tenants, Optional<List<DesiredGrant>> gr
         }
         String text = node instanceof SequenceNode list
                 ? setting.type()
-                        .join(list.getValue().stream().map(DesiredState::text).toList())
+                        .join(list.getValue().stream().map(YamlFile::text).toList())
                         .orElseGet(() -> text(node))
                 : text(node);
         String complaint =
@@ -319,9 +303,7 @@ public record DesiredState(List<Tenant> tenants, Optional<List<DesiredGrant>> gr
         for (NodeTuple pair : map.getValue()) {
             String name = text(pair.getKeyNode());
             Node value = pair.getValueNode();
-            if (pairs.put(name, isNothing(value) ? "" : text(value)) != null) {
-                throw wrong(line(pair.getKeyNode()), "the label %s is given twice".formatted(name));
-            }
+            pairs.put(name, isNothing(value) ? "" : text(value));
         }
         try {
             return Json.of(new Labels(pairs).text());
@@ -351,28 +333,9 @@ public record DesiredState(List<Tenant> tenants, Optional<List<DesiredGrant>> gr
         return fields;
     }
 
-    static boolean isNothing(Node node) {
-        return node.getTag().equals(Tag.NULL);
-    }
-
-    static String text(Node node) {
-        if (node instanceof ScalarNode scalar) {
-            return scalar.getValue();
-        }
-        throw wrong(line(node), "expected a single value");
-    }
-
-    static int line(Node node) {
-        return node.getStartMark().getLine() + 1;
-    }
-
-    static Failure wrong(int line, String problem) {
-        return Failure.failed("line %d: %s".formatted(line, problem));
-    }
-
     /** Reads a file, or standard input for {@code -}. */
     static DesiredState read(ShellCaller caller, String file) throws IOException {
-        byte[] bytes = TextInput.bytes(caller, "--file", file);
+        byte[] bytes = TextInput.bytes(caller, "--file", file, YamlFile.MAX_BYTES);
         try {
             return parse(bytes);
         } catch (Failure e) {

@@ -12,6 +12,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /** Finds how the grants of a platform differ from those in the file of {@code spg99 apply}. */
@@ -19,8 +20,12 @@ final class GrantChanges {
 
     private GrantChanges() {}
 
-    /** @param others the file's changes of tenants and databases */
-    static List<PlannedChange> of(Api api, List<DesiredGrant> wanted, boolean prune, List<PlannedChange> others) {
+    /**
+     * @param prunes says whether a grant is deleted if the file does not name it
+     * @param others the file's changes of tenants and databases
+     */
+    static List<PlannedChange> of(
+            Api api, List<DesiredGrant> wanted, Predicate<Json> prunes, List<PlannedChange> others) {
         Map<String, Json> existing = Json.byName(api.all(GrantCommands.PATH));
         Map<String, Json> providers = Json.byName(api.get("/v2/providers").items("items"));
         List<PlannedChange> changes = new ArrayList<>();
@@ -38,11 +43,11 @@ final class GrantChanges {
                 throw e.about("grant " + grant.name());
             }
         }
-        if (prune) {
-            existing.keySet()
-                    .forEach(
-                            name -> changes.add(new PlannedChange(Kind.DELETE_GRANT, name, "", path(name), Json.NULL)));
-        }
+        existing.forEach((name, grant) -> {
+            if (prunes.test(grant)) {
+                changes.add(new PlannedChange(Kind.DELETE_GRANT, name, "", path(name), Json.NULL));
+            }
+        });
         return changes;
     }
 

@@ -12,6 +12,7 @@ record PlannedChange(Kind kind, String name, String details, String path, Json b
 
     enum Kind {
         CREATE_TENANT("create", "POST", "can_create_tenant"),
+        CHANGE_TENANT("change", "PATCH", "can_create_db"),
         CREATE_DATABASE("create", "POST", "can_create_db"),
         CHANGE_DATABASE("change", "PATCH", "can_scale"),
         DELETE_DATABASE("delete", "DELETE", "can_delete"),

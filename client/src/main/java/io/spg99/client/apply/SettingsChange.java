@@ -18,7 +18,7 @@ import java.util.Optional;
  */
 final class SettingsChange {
 
-    private static final String SMALLEST = "L1";
+    static final String SMALLEST = "L1";
     private static final String LARGEST = "L5";
 
     /** A database that is created without settings. */

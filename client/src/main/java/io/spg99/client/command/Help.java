@@ -50,7 +50,8 @@ public final class Help {
                     "History and branches",
                     "db history, db restore, db reset, db diff, db undelete, db rotate, db require-script, point"),
             new Section(
-                    "Import, export and migrate", "db import, db cutover, db export, pg_dump, db upgrade, each, apply"),
+                    "Import, export and migrate",
+                    "db import, db cutover, db export, pg_dump, db upgrade, each, apply, inventory"),
             new Section("Watch", "top, queries, logs, clients, jobs, events, operations, audit, usage"),
             new Section("Tenants, keys and logins", "tenant, key, grant, people, logins, login, logout, profile"),
             new Section("Tools", "mcp, api, pgbench, completion"),

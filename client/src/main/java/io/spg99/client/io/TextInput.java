@@ -9,26 +9,34 @@ import java.nio.file.Path;
 /** Reads text as editors and shells save it: in UTF-8 or UTF-16, with a byte order mark, with any line ends. */
 public final class TextInput {
 
-    /** The YAML parser takes no more than this. */
+    /** The limit for a file whose reader names no other. */
     private static final int MAX_BYTES = 3 << 20;
 
     private TextInput() {}
 
     /** Reads the file that an option names, or standard input for {@code -}. */
     public static byte[] bytes(ShellCaller caller, String option, String file) throws IOException {
+        return bytes(caller, option, file, MAX_BYTES);
+    }
+
+    public static byte[] bytes(ShellCaller caller, String option, String file, int maxBytes) throws IOException {
         if (file.equals("-")) {
-            return caller.in().readNBytes(MAX_BYTES + 1);
+            return caller.in().readNBytes(maxBytes + 1);
         }
         Path path = caller.directory().resolve(file);
         if (!Files.isReadable(path) || Files.isDirectory(path)) {
             throw Failure.wrongCall("%s %s: there is no such file, or it cannot be read".formatted(option, file));
         }
-        return bytes(path);
+        return bytes(path, maxBytes);
     }
 
     public static byte[] bytes(Path file) throws IOException {
+        return bytes(file, MAX_BYTES);
+    }
+
+    private static byte[] bytes(Path file, int maxBytes) throws IOException {
         try (InputStream in = Files.newInputStream(file)) {
-            return in.readNBytes(MAX_BYTES + 1);
+            return in.readNBytes(maxBytes + 1);
         }
     }
 

@@ -1,6 +1,7 @@
 package io.spg99.client.apply;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -12,6 +13,7 @@ import io.spg99.client.io.Json;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -108,6 +110,102 @@ class ApplyTest {
         platform.find("acme", "preview").orElseThrow().with("parent", "shop");
         apply("tenants: {acme: {databases: [shop]}, demo: {databases: [app]}}", "--prune", "--yes");
         assertEquals(List.of("DELETE /v2/tenants/acme/dbs/id-old"), platform.changes);
+    }
+
+    private Json branch(String name, String parent) {
+        platform.add("acme", name);
+        return platform.find("acme", name).orElseThrow().with("parent", parent).with("parent_id", "id-" + parent);
+    }
+
+    @Test
+    void onlyTheLastingBranchesOfANamedTemplateArePruned() {
+        branch("ada", "shop");
+        branch("bob", "shop");
+        branch("support", "ada");
+        branch("ci", "shop").with("expires_at", "2099-01-01T00:00:00Z");
+        branch("masked", "shop").with("prepared", Json.object().with("schema_only", true));
+        branch("orphan", "shop").with("parent_id", "id-of-a-deleted-shop");
+        String file = "{partial: true, tenants: {acme: {databases: {old: , ada: {from: shop}}}}}";
+
+        Outcome kept = apply(file, "--prune", "--yes");
+        assertTrue(kept.err().contains("does not name: acme/bob, acme/support, acme/orphan."), kept::toString);
+        Outcome asked = apply(file, "--prune-branches-of", "acme/shop");
+        assertTrue(asked.err().contains("Delete acme/bob on "), asked::toString);
+        for (String mistake : List.of("acme/shp", "acme/ada", "demo/app", "acme/shop,", "")) {
+            assertNotEquals(
+                    0, apply(file, "--prune-branches-of", mistake, "--yes").exitCode(), mistake);
+        }
+        Outcome empty = apply("tenants: {acme: {databases: [shop]}}", "--prune-branches-of", "acme/shop", "--yes");
+        assertTrue(empty.err().contains("the file names no branch of it"), empty::toString);
+        assertEquals(List.of(), platform.changes);
+
+        apply("tenants: {acme: {databases: [ada]}}", "--prune-branches-of", "acme/shop", "--yes");
+        assertEquals(List.of("DELETE /v2/tenants/acme/dbs/id-bob"), platform.changes);
+    }
+
+    @Test
+    void aDryRunFailsOnDifferencesOnlyIfItIsAskedTo() {
+        Outcome different = apply(FILE, "--dry-run", "--exit-code");
+        assertEquals(Failure.DIFFERENT, different.exitCode(), different::toString);
+        assertEquals(apply(FILE, "--dry-run").out(), different.out());
+        assertEquals(Failure.WRONG_CALL, apply(FILE, "--exit-code").exitCode());
+        assertEquals(
+                Failure.FAILED, apply("tenants: 7", "--dry-run", "--exit-code").exitCode());
+        assertEquals(List.of(), platform.changes);
+
+        apply(FILE);
+        assertEquals(0, apply(FILE, "--dry-run", "--exit-code").exitCode());
+        assertEquals(
+                Failure.DIFFERENT,
+                apply(FILE, "--dry-run", "--exit-code", "--prune").exitCode());
+    }
+
+    @Test
+    void aTenantHasTheLocaleOfItsNewDatabases() {
+        assertEquals("", apply("tenants: {acme: {locale: default}}").out());
+        Outcome plan = apply("tenants: {acme: {locale: de_DE.UTF-8}, new: {locale: en-US}}", "--dry-run");
+        assertTrue(
+                plan.out().contains("locale default -> de-DE") && plan.out().contains("locale en-US"), plan::toString);
+    }
+
+    /** Gives these items page by page, as the server does. */
+    private void serve(String path, List<Json> items) {
+        FakeApiServer.Routes others = platform.moreRoutes;
+        platform.moreRoutes = (method, uri, body) -> {
+            if (!uri.getPath().equals(path)) {
+                return others.answer(method, uri, body);
+            }
+            int offset = Integer.parseInt(uri.getQuery().replaceFirst(".*offset=", ""));
+            Json page = Json.list(items.stream().skip(offset).limit(500).toList());
+            return Optional.of(
+                    FakeApiServer.good(200, Json.object().with("items", page).with("total", items.size())));
+        };
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 10_000})
+    void tenThousandUnchangedCustomersNeedOnlyThePagesOfTheLists(int customersOfTenant) {
+        StringBuilder file = new StringBuilder("x-free: &free {idle_timeout: 5m}\ntenants:\n");
+        List<Json> tenants = new ArrayList<>();
+        List<Json> databases = new ArrayList<>();
+        for (int i = 0; i < 10_000; i++) {
+            String tenant = "t" + i / customersOfTenant;
+            if (i % customersOfTenant == 0) {
+                tenants.add(Json.object().with("id", tenant).with("name", tenant));
+                file.append("  %s:\n    databases:\n".formatted(tenant));
+            }
+            databases.add(platform.database(tenant, "c" + i)
+                    .with("labels", Json.object().with("id", "" + i).with("plan", "free")));
+            file.append("      c%d: {<<: *free, labels: {plan: free, id: %<d}}\n".formatted(i));
+        }
+        serve("/v2/tenants", tenants);
+        serve("/v2/dbs", databases);
+        serve("/v2/tenants/t0/dbs", databases);
+
+        Outcome plan = apply(file.toString(), "--prune", "--dry-run", "--exit-code");
+
+        assertEquals(0, plan.exitCode(), plan::err);
+        assertTrue(platform.reads.size() < 60, () -> platform.reads.size() + " requests");
     }
 
     @Test
@@ -293,16 +391,18 @@ class ApplyTest {
                 new DesiredState(
                         List.of(new DesiredState.Tenant(
                                 "a",
+                                Optional.empty(),
                                 List.of(new DesiredState.Database(
                                         "b", Optional.empty(), Map.of("size", Json.of("L2")))))),
-                        Optional.empty()),
+                        Optional.empty(),
+                        false),
                 DesiredState.parse(file.getBytes(StandardCharsets.UTF_8)));
     }
 
     @Test
     void aFileOfWindowsPowerShellIsReadToo() {
         assertEquals(
-                List.of(new DesiredState.Tenant("a", List.of())),
+                List.of(new DesiredState.Tenant("a", Optional.empty(), List.of())),
                 DesiredState.parse("\uFEFFtenants: [a]\r\n".getBytes(StandardCharsets.UTF_16LE))
                         .tenants());
     }
@@ -315,7 +415,7 @@ class ApplyTest {
                     'tenants:\\n  a:\\n    databases:\\n      b: {size: L9}'  | line 4: size must be one of L1 (0.5 CPU, 512 MiB), L2
                     'tenants:\\n  a:\\n    databases:\\n      b: {idle_timeout: soon}' | line 4: idle_timeout must be never, a duration
                     'tenants: [a,\\n a]'                           | line 2: tenant 'a' is already defined in line 1
-                    'tenants: {a: {databases: {b: {size: L1, size: L2}}}}' | line 1: field 'size' is given twice
+                    'tenants: {a: {databases: {b: {size: L1, size: L2}}}}' | line 1: 'size' is given twice
                     'tenants: [a.b]'                               | line 1: 'a.b' cannot name a tenant
                     'tenants:\\n  - databases: []'                 | line 2: this tenant has no name
                     'tenants:\\n  a:\\n\\tb:'                      | line 3: it is indented with a tab

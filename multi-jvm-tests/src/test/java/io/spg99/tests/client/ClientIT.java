@@ -91,6 +91,7 @@ class ClientIT {
             "rotate status O",
             "timelines list O",
             "apply -f wanted.yaml O",
+            "inventory T O",
             "login URL --key-file key --name T O",
             "profile list O",
             "profile show T O",

@@ -283,7 +283,7 @@ class SignInCommandsTest {
             provider: p                                               | lacks the field 'claims'
             provider: p, claims: {}                                   | at least one claim
             provider: p, claims: {g: a, id: }                         | exactly one value
-            provider: p, claims: {g: a, g: b}                         | exactly one value
+            provider: p, claims: {g: a, g: b}                         | is given twice
             provider: p, claims: {g: [a, b]}                          | a single value
             provider: p, claims: {g: a}, sql: read                    | needs a scope
             provider: p, claims: {g: a}, tenant: null                 | 'tenant' has no value

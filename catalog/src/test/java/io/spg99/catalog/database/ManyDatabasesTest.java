@@ -107,6 +107,8 @@ class ManyDatabasesTest {
                 SELECT md5('t' || n), account_id, 't' || n, 'tnt_' || n, sealed_password, verifier, now() - n * interval '1 s'
                 FROM catalog.tenant, generate_series(0, %d - 1) n""".formatted(TENANTS));
         run(COPIES);
+        run("""
+                UPDATE catalog.database SET view = view || '{"more": {"labels": "plan=pro,ring=canary"}}' WHERE name ~ '^db..$'""");
         run("ANALYZE");
     }
 
@@ -211,6 +213,13 @@ class ManyDatabasesTest {
         work.put(
                 "a tenant's ready ones",
                 () -> databases.list(large.id(), ready, Optional.empty(), Optional.empty(), Labels.NONE, PAGE, 0));
+        Labels pro = Labels.parse("plan=pro");
+        work.put("a tenant's by label", () -> databases.list(large.id(), any, all, Optional.empty(), pro, PAGE, 0));
+        for (Order order : List.of(Order.NAME, Order.CREATED_AT)) {
+            work.put(
+                    "all by label and " + order,
+                    () -> catalog.search().find(new DatabaseSearch.Question(all, "", pro, any, order, false, PAGE, 0)));
+        }
         work.put("tenants", () -> catalog.tenants().list(all, PAGE, 0));
         work.put("deleted", () -> catalog.deleted().list(new DeletedRows.Filter(all, all, all, all), PAGE, 0));
         work.put("builds", databases::builds);

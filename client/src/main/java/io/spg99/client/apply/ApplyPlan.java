@@ -10,6 +10,7 @@ import io.spg99.client.io.Failure;
 import io.spg99.client.io.Json;
 import io.spg99.client.option.PostgresOptions;
 import io.spg99.client.option.SettingValues;
+import io.spg99.client.option.SettingsChange;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;

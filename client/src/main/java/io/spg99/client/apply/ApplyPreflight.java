@@ -98,7 +98,8 @@ final class ApplyPreflight {
                 .text();
         String after = change.body().text(field);
         if (onlyLowers && setting.type().isLower(before, after)) {
-            throw api.forbidden("this API key can only lower %s: ask the operator to raise it".formatted(field))
+            throw api.forbidden("this API key can only lower %s: raising it needs a key with scope account"
+                            .formatted(field))
                     .about(change.title());
         }
         if (exists) {

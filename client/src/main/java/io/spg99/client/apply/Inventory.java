@@ -6,6 +6,7 @@ import io.spg99.client.api.Api;
 import io.spg99.client.io.Cells;
 import io.spg99.client.io.Json;
 import io.spg99.client.option.SettingValues;
+import io.spg99.client.option.SettingsChange;
 import io.spg99.settings.ByteLimit;
 import io.spg99.settings.DatabaseSetting;
 import io.spg99.settings.Rule.Trait;

@@ -6,6 +6,8 @@ import io.spg99.client.io.Json;
 import io.spg99.settings.DatabaseSetting;
 import io.spg99.settings.Labels;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /** The options that add and remove labels of a database, and the text in which tables show them. */
@@ -39,6 +41,27 @@ public final class LabelOptions {
             change.with(name, Json.NULL);
         }
         return change.fields().isEmpty() ? Optional.empty() : Optional.of(change);
+    }
+
+    /**
+     * Returns the text of all labels that a database has after a request.
+     *
+     * @throws Failure if they would be too many
+     */
+    public static Json after(Json database, Json requested) {
+        if (!requested.isObject()) {
+            return requested;
+        }
+        SortedMap<String, String> pairs = new TreeMap<>();
+        database.get(FIELD).fields().forEach((name, value) -> pairs.put(name, value.text()));
+        requested
+                .fields()
+                .forEach((name, value) -> pairs.compute(name, (_, _) -> value.isNull() ? null : value.text()));
+        try {
+            return Json.of(new Labels(pairs).text());
+        } catch (Labels.Invalid e) {
+            throw Failure.failed(e.reason());
+        }
     }
 
     private static boolean removesAll(String text) {

@@ -78,10 +78,9 @@ public record DatabaseRoutes(
                         .forBranchKeys(),
                 Route.of(HttpMethods.PATCH, one, this::change)
                         .rightsOf(DatabaseUse.CHANGE)
+                        .query(ApiRequest.LABEL)
                         .body(CHANGE),
-                Route.put(one, this::ensure)
-                        .rightsOf(DatabaseUse.CREATE, DatabaseUse.CHANGE)
-                        .body(CHANGE),
+                Route.put(one, this::ensure).rightsOf(DatabaseUse.CREATE).body(CHANGE),
                 Route.delete(one, this::delete)
                         .rightsOf(DatabaseUse.DELETE)
                         .query("force", "if_exists", DeletedDatabases.PURGE),
@@ -193,6 +192,7 @@ public record DatabaseRoutes(
                         .map(tags -> Arrays.stream(tags.split(",", -1))
                                 .map(String::strip)
                                 .toList()),
+                request.labels(),
                 build.postgresVersion());
     }
 

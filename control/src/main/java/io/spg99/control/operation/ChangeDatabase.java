@@ -2,6 +2,7 @@ package io.spg99.control.operation;
 
 import static java.util.concurrent.CompletableFuture.completedStage;
 
+import io.spg99.catalog.access.Permission;
 import io.spg99.catalog.database.AllowedAddressRows;
 import io.spg99.catalog.database.ImportRows;
 import io.spg99.catalog.database.JobRows;
@@ -15,6 +16,7 @@ import io.spg99.control.rule.DatabaseTargets;
 import io.spg99.control.rule.DatabaseUse;
 import io.spg99.control.rule.FoundDatabase;
 import io.spg99.control.rule.Refused;
+import io.spg99.lifecycle.database.Database;
 import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.database.Databases;
 import io.spg99.lifecycle.database.Lifecycle;
@@ -25,7 +27,9 @@ import io.spg99.lifecycle.setting.StoredSettings;
 import io.spg99.lifecycle.view.DatabaseView;
 import io.spg99.lifecycle.view.Operation;
 import io.spg99.settings.DatabaseSetting;
+import io.spg99.settings.Labels;
 import io.spg99.settings.ValueType;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -35,6 +39,9 @@ import java.util.function.Function;
 
 /** Changes the settings, the size, the state or the flags of a database. */
 final class ChangeDatabase {
+
+    /** A change begins again for this long while other nodes change the same database. */
+    private static final Duration RACE_LIMIT = Duration.ofSeconds(5);
 
     private final Databases databases;
     private final DatabaseReplies replies;
@@ -179,8 +186,7 @@ final class ChangeDatabase {
                 caller,
                 found,
                 view -> addresses.of(found.id()).thenCompose(allowed -> {
-                    request.tags().ifPresent(tags -> SettingsTag.check(tags, view, allowed));
-                    request.version().ifPresent(version -> PostgresChoice.requireVersionOf(view, version));
+                    requireConditions(request, view, allowed);
                     return request.build()
                             .filter(build -> !ChangeBuild.has(view, build))
                             .map(build -> buildChanges.move(caller, found, view, build))
@@ -191,11 +197,43 @@ final class ChangeDatabase {
                 }));
     }
 
+    private static void requireConditions(ChangeRequest.Settings request, DatabaseView view, List<String> allowed) {
+        request.tags().ifPresent(tags -> SettingsTag.check(tags, view, allowed));
+        request.version().ifPresent(version -> PostgresChoice.requireVersionOf(view, version));
+        if (!Labels.in(view.more()).includes(request.required())) {
+            throw Refused.of(
+                    Refused.Kind.STALE,
+                    "the database does not match %s, so it was not changed"
+                            .formatted(request.required().text()));
+        }
+    }
+
+    /** A key that may only create databases can repeat its request, whose first answer may have been lost. */
+    CompletionStage<AppliedChange> requireNoChange(
+            Caller.Key caller, FoundDatabase found, ChangeRequest.Settings request) {
+        return replies.current(found.id()).thenCombine(addresses.of(found.id()), (current, allowed) -> {
+            DatabaseView view = current.view();
+            requireConditions(request, view, allowed);
+            if (!rulesOf.apply(caller).changeNothing(request.values(), view, allowed)
+                    || request.build()
+                            .filter(build -> !ChangeBuild.has(view, build))
+                            .isPresent()) {
+                CallerRights.require(
+                        caller.key(), Permission.CAN_SCALE, "the database exists, and this would change its settings");
+            }
+            return current;
+        });
+    }
+
     /** The catalog must count the jobs as due before they are on, because it may not know their time. */
     private CompletionStage<DatabaseReply> apply(DatabaseView view, SizeRules.Result wanted) {
         boolean turnsJobsOn = JobSetting.isOn(wanted.tunables().more()) && !JobSetting.isOn(view.more());
         CompletionStage<?> marked = turnsJobsOn ? jobs.markDue(view.id()) : completedStage(false);
-        return marked.thenCompose(done -> databases.change(view.id(), wanted.tunables(), wanted.size()));
+        return marked.thenCompose(done -> replace(view, wanted.tunables(), wanted.size()));
+    }
+
+    private CompletionStage<DatabaseReply> replace(DatabaseView seen, Tunables tunables, Optional<Profile> size) {
+        return databases.change(seen.id(), tunables, size, Optional.of(StoredSettings.tunables(seen)));
     }
 
     /** The import has turned jobs off, so its key needs no further right to turn them on again. */
@@ -217,7 +255,7 @@ final class ChangeDatabase {
                         Tunables on = JobSetting.turnedOn(StoredSettings.tunables(view));
                         return hasExtension
                                 ? apply(view, new SizeRules.Result(Optional.empty(), on))
-                                : databases.change(view.id(), on, Optional.empty());
+                                : replace(view, on, Optional.empty());
                     })
                     // The import is complete anyway. Its command reads the setting, and says if jobs are still off.
                     .handle((applied, failure) -> failure == null);
@@ -248,18 +286,31 @@ final class ChangeDatabase {
         });
     }
 
-    /** Runs the changes of one database one after the other, each on the settings that the last one left. */
+    /**
+     * Runs the changes of one database one after the other, each on the settings that the last one left. If the change
+     * of another node comes in between, this one begins again.
+     */
     private CompletionStage<AppliedChange> update(
             Caller caller, FoundDatabase found, Function<DatabaseView, CompletionStage<DatabaseReply>> change) {
         return byId.submit(
                 found.id(),
-                () -> replies.current(found.id())
-                        .thenCompose(before -> change.apply(before.view()).thenCompose(reply -> {
-                            if (reply instanceof DatabaseReply.Accepted accepted) {
-                                caller.audit().changed(differences(before.view(), accepted.view()));
-                            }
-                            return replies.applied(reply);
-                        })));
+                () -> OperationWaits.POLLS
+                        .poll(
+                                () -> attempt(caller, found, change),
+                                reply -> !Database.Change.OUTDATED.equals(reply),
+                                RACE_LIMIT)
+                        .thenCompose(replies::applied));
+    }
+
+    private CompletionStage<DatabaseReply> attempt(
+            Caller caller, FoundDatabase found, Function<DatabaseView, CompletionStage<DatabaseReply>> change) {
+        return replies.current(found.id())
+                .thenCompose(before -> change.apply(before.view()).thenApply(reply -> {
+                    if (reply instanceof DatabaseReply.Accepted accepted) {
+                        caller.audit().changed(differences(before.view(), accepted.view()));
+                    }
+                    return reply;
+                }));
     }
 
     private static List<Operation.Change> differences(DatabaseView before, DatabaseView after) {
@@ -286,8 +337,7 @@ final class ChangeDatabase {
         if (tunables.equals(before.tunables())) {
             return databases.scale(view.id(), profile);
         }
-        return databases
-                .change(view.id(), tunables, Optional.empty())
+        return replace(view, tunables, Optional.empty())
                 .thenCompose(reply -> reply instanceof DatabaseReply.Accepted
                         ? databases.scale(view.id(), profile)
                         : completedStage(reply));

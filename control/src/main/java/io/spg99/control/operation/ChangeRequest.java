@@ -4,6 +4,7 @@ import io.spg99.control.rule.DatabaseTarget;
 import io.spg99.lifecycle.model.Profile;
 import io.spg99.postgres.PostgresMajor;
 import io.spg99.settings.DatabaseSetting;
+import io.spg99.settings.Labels;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -20,6 +21,7 @@ public sealed interface ChangeRequest {
 
     /**
      * @param tags if present, the change applies only while the database has one of these {@linkplain SettingsTag tags}
+     * @param required the change applies only while the database has these labels
      * @param version if present, the database must have it already
      */
     record Settings(
@@ -27,6 +29,7 @@ public sealed interface ChangeRequest {
             Map<DatabaseSetting, String> values,
             Optional<Build> build,
             Optional<List<String>> tags,
+            Labels required,
             Optional<PostgresMajor> version)
             implements ChangeRequest {}
 

@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedStage;
 import io.spg99.base.thread.Delay;
 import io.spg99.base.time.ClusterClock;
 import io.spg99.catalog.access.ApiKey;
+import io.spg99.catalog.access.Permission;
 import io.spg99.catalog.database.DatabaseRow;
 import io.spg99.catalog.database.DatabaseRows;
 import io.spg99.catalog.tenant.Tenant;
@@ -188,7 +189,6 @@ final class CreateDatabase {
     /** Waits a while for a database of that name to be deleted, which a job needs that is run again at once. */
     CompletionStage<Created> ensure(Caller.Key caller, NewDatabase request, ChangeRequest.Settings otherwise) {
         CallerRights.require(caller, DatabaseUse.CREATE);
-        CallerRights.require(caller, DatabaseUse.CHANGE);
         DatabaseTarget target = request.target();
         return targets.tenant(caller, target.tenant())
                 .thenCompose(tenant -> byName.submit(
@@ -212,7 +212,9 @@ final class CreateDatabase {
                 .thenCompose(current -> request.contents() instanceof NewDatabase.Branch branch
                         ? sources.requireParent(found.tenant(), found.row().shown(), branch.from())
                         : completedStage(null))
-                .thenCompose(same -> changes.settings(caller, found, change))
+                .thenCompose(same -> caller.key().may(Permission.CAN_SCALE)
+                        ? changes.settings(caller, found, change)
+                        : changes.requireNoChange(caller, found, change))
                 .thenApply(applied -> new Created(found.row().spec(), applied, false));
     }
 }

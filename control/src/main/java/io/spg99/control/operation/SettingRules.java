@@ -139,6 +139,17 @@ record SettingRules(
                 .thenApply(done -> sized);
     }
 
+    /** Returns true if the database has these values already. A size that the autoscaler has left counts as its size. */
+    boolean changeNothing(Map<DatabaseSetting, String> requested, DatabaseView view, List<String> addresses) {
+        Map<DatabaseSetting, String> named = withAllLabels(requested, DatabaseSetting.LABELS.valueIn(view.more()));
+        Tunables before = StoredSettings.tunables(view);
+        SizeRules.Result after = new SizeRules(view.size(), view.targetProfile(), with(before, named)).after(named);
+        String ranges = ValueType.Addresses.format(addresses);
+        return after.tunables().equals(before)
+                && after.size().orElse(view.size()) == view.size()
+                && named.getOrDefault(DatabaseSetting.ALLOWED_ADDRESSES, ranges).equals(ranges);
+    }
+
     /** A request may name only the labels that change. */
     private static Map<DatabaseSetting, String> withAllLabels(Map<DatabaseSetting, String> requested, String before) {
         Map<DatabaseSetting, String> named = new EnumMap<>(DatabaseSetting.class);
@@ -231,7 +242,7 @@ record SettingRules(
                 && limited.isPresent()
                 && setting.type().isLower(before, after)) {
             throw Refused.forbidden(
-                            "this API key can only lower field \"%s\", which is %s: ask the operator to raise it"
+                            "this API key can only lower field \"%s\", which is %s: raising it needs a key with scope account"
                                     .formatted(setting.field(), before),
                             Map.of("scope", limited.get().scope().word()))
                     .mentioning(setting.field());

@@ -23,6 +23,7 @@ import io.spg99.control.wiring.TestApi;
 import io.spg99.control.wiring.TestServices;
 import io.spg99.lifecycle.model.Moment;
 import io.spg99.settings.DatabaseSetting;
+import io.spg99.settings.Labels;
 import io.spg99.testrules.Slow;
 import java.security.SecureRandom;
 import java.time.Instant;
@@ -132,7 +133,7 @@ class OperationRulesTest {
 
         ChangeRequest set(String name, Map<DatabaseSetting, String> values) {
             return new ChangeRequest.Settings(
-                    target(name), values, Optional.empty(), Optional.empty(), Optional.empty());
+                    target(name), values, Optional.empty(), Optional.empty(), Labels.NONE, Optional.empty());
         }
 
         Caller caller(Who who, AuditTrail audit) {

@@ -128,6 +128,40 @@ class LabelsApiTest {
         assertEquals(List.of("a"), names(API, list + "?label=tier=pro"));
     }
 
+    @Test
+    void aChangeWithAFilterAppliesOnlyWhileTheDatabaseMatches() {
+        String shop = databasesOf("condition") + "/shop";
+        send(201, API, "PUT", shop, "{'labels':{'plan':'free'}}");
+
+        assertEquals("{'plan':'pro'}", labels(200, "PATCH", shop + "?label=plan=free", "{'labels':{'plan':'pro'}}"));
+        assertRefused(412, API, "PATCH", shop + "?label=plan=free", "{'history_retention':'0'}", "plan=free");
+        assertEquals("1d", API.get(shop).text("history_retention"));
+    }
+
+    @Test
+    void aKeyThatOnlyCreatesCanRepeatItsSignUp_butChangesNoDatabase() {
+        String list = databasesOf("signup");
+        send(201, API, "PUT", list + "/template", "{}");
+        String key = "{'name':'signup','scope':'tenant','tenant':'signup','permissions':['can_create_db']}";
+        TestApi signUp = API.with(send(201, API, "POST", "/v2/keys", key).text("secret"));
+        String from = "{'from':{'database':'template'},";
+        String body = from + "'size':'L2','allowed_addresses':['10.0.0.0/8'],'labels':{'plan':'free'},'jobs':false,"
+                + "'outgoing_connections':false,'idle_timeout':'default','max_storage_bytes':'1GB'}";
+
+        String dsn = send(201, signUp, "PUT", list + "/ada", body).text("dsn");
+        assertEquals(dsn, send(200, signUp, "PUT", list + "/ada", body).text("dsn"));
+        for (String change : List.of(
+                "'labels':{'plan':'pro'}",
+                "'size':'L3'",
+                "'allowed_addresses':[]",
+                "'outgoing_connections':true",
+                "'postgres_build':'17-other'")) {
+            assertRefused(403, signUp, "PUT", list + "/ada", from + change + "}", "can_scale");
+        }
+        assertRefused(403, signUp, "PATCH", list + "/ada", "{'labels':{'plan':'pro'}}", "can_scale");
+        assertEquals("{'plan':'free'}", labels(200, "GET", list + "/ada", ""));
+    }
+
     /** Its previews would otherwise be billed and migrated like customers. */
     @Test
     void aBranchKeySetsNoLabels() {

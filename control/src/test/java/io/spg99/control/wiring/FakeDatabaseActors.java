@@ -271,7 +271,8 @@ public final class FakeDatabaseActors implements Databases, Histories {
     }
 
     @Override
-    public CompletionStage<DatabaseReply> change(String databaseId, Tunables tunables, Optional<Profile> size) {
+    public CompletionStage<DatabaseReply> change(
+            String databaseId, Tunables tunables, Optional<Profile> size, Optional<Tunables> seen) {
         Known database = known.get(databaseId);
         return database == null
                 ? done(new DatabaseReply.NotFound())

@@ -18,6 +18,7 @@ import io.spg99.postgres.wal.Lsn;
 import io.spg99.postgres.wal.TimelineId;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.cluster.sharding.typed.javadsl.EntityTypeKey;
@@ -105,9 +106,24 @@ public final class Database {
 
     /**
      * @param size the new size, or empty to keep the current one
+     * @param seen the settings from which the sender has derived the new ones; release 0.6.0 neither sends nor checks them
      */
-    public record Change(Tunables tunables, Optional<Profile> size, ActorRef<DatabaseReply> replyTo)
-            implements LifecycleRequest, LifecycleMessage {}
+    public record Change(
+            Tunables tunables, Optional<Profile> size, Optional<Tunables> seen, ActorRef<DatabaseReply> replyTo)
+            implements LifecycleRequest, LifecycleMessage {
+
+        /** The reply if the database no longer has the settings that the sender has seen. */
+        public static final DatabaseReply OUTDATED =
+                new DatabaseReply.Unavailable("another request has just changed the settings: try again");
+
+        public Change {
+            seen = Objects.requireNonNullElse(seen, Optional.empty());
+        }
+
+        public Change(Tunables tunables, Optional<Profile> size, ActorRef<DatabaseReply> replyTo) {
+            this(tunables, size, Optional.empty(), replyTo);
+        }
+    }
 
     /** See {@link Databases#rename}. */
     public record Rename(String from, String to, ActorRef<DatabaseReply> replyTo)

@@ -57,7 +57,13 @@ public interface Databases {
     /**
      * @param size the new size, or empty to keep the current one
      */
-    CompletionStage<DatabaseReply> change(String databaseId, Tunables tunables, Optional<Profile> size);
+    default CompletionStage<DatabaseReply> change(String databaseId, Tunables tunables, Optional<Profile> size) {
+        return change(databaseId, tunables, size, Optional.empty());
+    }
+
+    /** Changes nothing, and answers {@link Database.Change#OUTDATED}, if the settings are no longer those seen. */
+    CompletionStage<DatabaseReply> change(
+            String databaseId, Tunables tunables, Optional<Profile> size, Optional<Tunables> seen);
 
     /**
      * Stops the writer and the replicas, and persists the name {@code to}, which the catalog must have already.

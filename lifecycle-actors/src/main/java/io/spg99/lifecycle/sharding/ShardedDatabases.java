@@ -224,8 +224,9 @@ public final class ShardedDatabases implements Databases, Histories, DatabaseLea
     }
 
     @Override
-    public CompletionStage<DatabaseReply> change(String databaseId, Tunables tunables, Optional<Profile> size) {
-        return askRepeatable(databaseId, replyTo -> new Database.Change(tunables, size, replyTo), askTimeout);
+    public CompletionStage<DatabaseReply> change(
+            String databaseId, Tunables tunables, Optional<Profile> size, Optional<Tunables> seen) {
+        return askRepeatable(databaseId, replyTo -> new Database.Change(tunables, size, seen, replyTo), askTimeout);
     }
 
     @Override

@@ -28,10 +28,12 @@ import io.spg99.lifecycle.database.event.DatabaseEvent;
 import io.spg99.lifecycle.metrics.ColdStarts;
 import io.spg99.lifecycle.model.Profile;
 import io.spg99.lifecycle.model.Tunables;
+import io.spg99.lifecycle.setting.StoredSettings;
 import io.spg99.lifecycle.view.DatabaseView;
 import io.spg99.lifecycle.view.StateChange;
 import io.spg99.postgres.wal.Lsn;
 import io.spg99.postgres.wal.WalHistory;
+import io.spg99.settings.DatabaseSetting;
 import io.spg99.storage.pageserver.PageserverCommand;
 import io.spg99.storage.quorum.QuorumCommand;
 import io.spg99.storage.quorum.QuorumEvent;
@@ -41,6 +43,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
@@ -1127,6 +1130,25 @@ class DatabaseTest {
         world.catalog.failures.set(0);
         world.timePasses(Duration.ofSeconds(2));
         world.expectState("stopped");
+    }
+
+    @Test
+    void givenTwoChangesFromTheSameSettings_whenBothArrive_thenTheSecondDoesNotUndoTheFirst() {
+        world.create();
+        world.database.tell(new Database.Change(Samples.TUNABLES, Optional.empty(), world.replies.getRef()));
+        Tunables seen = StoredSettings.tunables(world.accepted());
+        Function<String, Database.Change> labelling = labels -> new Database.Change(
+                StoredSettings.with(seen, DatabaseSetting.LABELS, labels),
+                Optional.empty(),
+                Optional.of(seen),
+                world.replies.getRef());
+
+        world.database.tell(labelling.apply("plan=pro"));
+        world.accepted();
+        world.database.tell(labelling.apply("ring=canary"));
+        world.replies.expectMessage(Database.Change.OUTDATED);
+        world.database.tell(labelling.apply("plan=pro"));
+        assertEquals("plan=pro", DatabaseSetting.LABELS.valueIn(world.accepted().more()));
     }
 
     @Test

@@ -134,7 +134,10 @@ class RecoveryIT {
             create(dev, "/v2/tenants", "{\"name\":\"acme\"}");
             key = create(dev, "/v2/keys", "{\"name\":\"deploy\"}");
             login = create(dev, DATABASES + "/app/logins", "{}");
-            create(dev, DATABASES, "{\"name\":\"unused\",\"locale\":\"de\",\"sql_managed\":true}");
+            create(
+                    dev,
+                    DATABASES,
+                    "{\"name\":\"unused\",\"locale\":\"de\",\"sql_managed\":true,\"labels\":\"plan=pro\"}");
             create(dev, DATABASES, "{\"name\":\"asleep\",\"logical_replication\":true}");
             sql(dev, "asleep", "CREATE TABLE t AS SELECT 7 AS x; CREATE ROLE clerk LOGIN PASSWORD 'pencil'");
             BucketRecovery.branch(dev, "asleep", "preview");
@@ -231,6 +234,9 @@ class RecoveryIT {
             assertEquals("de", unused.path("locale").asText());
             assertEquals("transaction", unused.path("role_pool_mode").asText());
             assertTrue(unused.path("sql_managed").asBoolean());
+            assertEquals(
+                    unused.path("id"),
+                    dev.api().get("/v2/dbs?label=plan=pro").body().at("/items/0/id"));
             assertEquals("t", sql(dev, "unused", "SELECT 'apfel' < 'Birne'"));
             assertEquals(404, dev.api().get(DATABASES + "/gone").status());
             assertEquals(

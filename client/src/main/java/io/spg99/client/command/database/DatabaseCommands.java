@@ -24,6 +24,7 @@ import io.spg99.client.option.LabelSelector;
 import io.spg99.client.option.PointSchedules;
 import io.spg99.client.option.PostgresOptions;
 import io.spg99.client.option.SettingOptions;
+import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
@@ -66,11 +67,11 @@ public final class DatabaseCommands {
                 Command.of("db show", "TENANT/DB", "Show the state and settings of a database.", DatabaseCommands::show)
                         .option("--watch", WATCH)
                         .examples("acme/shop", "acme/shop -o json"),
-                SettingOptions.addTo(Watch.optional(Command.of(
+                SettingOptions.addTo(Watch.optional(BulkSet.addTo(Command.of(
                                 "db set",
                                 "TENANT/DB",
                                 "Change settings; the value 'default' resets one. Clients stay connected.",
-                                DatabaseCommands::set)))
+                                DatabaseCommands::set))))
                         .option(
                                 LabelOptions.REMOVE + " LIST",
                                 "Remove the labels with these names. --label none removes all.")
@@ -79,12 +80,16 @@ public final class DatabaseCommands {
                                 "Move it to a build of 'spg99 postgres list'. Clients wait meanwhile.")
                         .option("--max-pause DURATION", "Give that move up if the database is closed for longer.")
                         .option("--check", "Only try that move on a hidden branch, and list obstacles and losses.")
-                        .option("-y, --yes", "Do not ask before a change discards history or replication slots.")
+                        .option(
+                                "-y, --yes",
+                                "Do not ask before changing many databases, or discarding history or slots.")
                         .examples(
                                 "acme/shop --idle-timeout 1h",
                                 "acme/shop --autoscale on --max-size L3",
                                 "acme/shop --history-retention 7d",
                                 "acme/shop --point-schedule daily=7,weekly=4,monthly=12",
+                                "acme/shop --label plan=pro",
+                                "'acme/*' --where plan=pro --history-retention 14d --dry-run",
                                 "acme/shop --idle-timeout default"),
                 Watch.optional(Command.of(
                                 "db start",
@@ -194,9 +199,12 @@ public final class DatabaseCommands {
         DatabaseSummary.printWithDetails(call.output(), call.api().get(path));
     }
 
-    private static void set(Call call) {
+    private static void set(Call call) throws IOException {
         Json settings = SettingOptions.read(call);
         if (call.has("--postgres-build")) {
+            if (BulkSet.isWanted(call)) {
+                throw Failure.wrongCall("--postgres-build moves one database, and --check is its dry run");
+            }
             RestoreCommands.moveToBuild(call, settings);
             return;
         }
@@ -208,6 +216,10 @@ public final class DatabaseCommands {
             call.value("--profile").ifPresent(Profiles.of(call.caller())::get);
             throw Failure.wrongCall("nothing to set: name at least one of " + String.join(", ", SettingNames.options())
                     + ", --postgres-build");
+        }
+        if (BulkSet.isWanted(call)) {
+            BulkSet.run(call, settings);
+            return;
         }
         // A script is not asked, because it has named the change explicitly.
         if (settings.has("logical_replication")

@@ -147,7 +147,7 @@ public final class DatabaseStatus {
         return step.andThen(state -> actor.answer(replyTo, accepted(state)));
     }
 
-    DatabaseView view(Existing database) {
+    public DatabaseView view(Existing database) {
         LiveStatus live = new LiveStatus(
                 storage.reported(),
                 demand.lastUsed(),

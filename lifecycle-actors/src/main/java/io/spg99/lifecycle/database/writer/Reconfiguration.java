@@ -22,6 +22,7 @@ import io.spg99.lifecycle.model.Limits;
 import io.spg99.lifecycle.model.Profile;
 import io.spg99.lifecycle.model.Tunables;
 import io.spg99.lifecycle.setting.OutgoingConnections;
+import io.spg99.lifecycle.setting.StoredSettings;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -34,6 +35,11 @@ public record Reconfiguration(
     public DatabaseStep.Go onChange(Existing database, Database.Change change) {
         if (database.lifecycle() == Lifecycle.DELETING) {
             return actor.reply(change.replyTo(), new DatabaseReply.Conflict("the database is being deleted"));
+        }
+        Tunables present = StoredSettings.tunables(status.view(database));
+        // A request that is sent again after a lost answer finds its own result.
+        if (!present.equals(change.seen().orElse(present)) && !present.equals(change.tunables())) {
+            return actor.reply(change.replyTo(), Database.Change.OUTDATED);
         }
         Profile wanted = change.size().orElse(database.chosenProfile());
         if (computes.wouldOutgrowAllNodes(database, wanted)) {

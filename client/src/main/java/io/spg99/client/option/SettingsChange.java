@@ -1,8 +1,7 @@
-package io.spg99.client.apply;
+package io.spg99.client.option;
 
 import io.spg99.client.io.Failure;
 import io.spg99.client.io.Json;
-import io.spg99.client.option.SettingValues;
 import io.spg99.settings.Rule;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -12,13 +11,13 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Predicts what the settings in a file do to one database, so that a dry run shows it and refuses what the server
+ * Predicts what some settings do to one database, so that a dry run shows it and refuses what the server
  * would. The rules for size and limits are those of the server's {@code SizeRules}. Profiles are compared by their
  * names, which sort from small to large.
  */
-final class SettingsChange {
+public final class SettingsChange {
 
-    static final String SMALLEST = "L1";
+    public static final String SMALLEST = "L1";
     private static final String LARGEST = "L5";
 
     /** A database that is created without settings. */
@@ -56,16 +55,16 @@ final class SettingsChange {
         }
     }
 
-    static SettingsChange ofNew(Map<String, Json> wanted) {
+    public static SettingsChange ofNew(Map<String, Json> wanted) {
         return new SettingsChange(DEFAULTS, wanted);
     }
 
-    static SettingsChange of(Json found, Map<String, Json> wanted) {
+    public static SettingsChange of(Json found, Map<String, Json> wanted) {
         return new SettingsChange(found, wanted);
     }
 
     /** Includes the settings that do not differ, because a limit that is not sent may move with the size. */
-    Json body() {
+    public Json body() {
         Json body = Json.object();
         sent.forEach(body::with);
         return body;
@@ -76,7 +75,7 @@ final class SettingsChange {
      *
      * @throws Failure if the settings contradict each other
      */
-    String description() {
+    public String description() {
         List<String> words = new ArrayList<>();
         result().forEach((field, value) -> {
             if (sent.containsKey(field) || (autoscale && !value.equals(found.text(field)))) {
@@ -91,7 +90,7 @@ final class SettingsChange {
      *
      * @throws Failure if the settings contradict each other or those that the database keeps
      */
-    String differences() {
+    public String differences() {
         List<String> named = new ArrayList<>();
         List<String> implied = new ArrayList<>();
         result().forEach((field, value) -> {
@@ -175,7 +174,7 @@ final class SettingsChange {
         return Failure.failed("size %s is %s: %s, or turn autoscaling off".formatted(size, where, advice));
     }
 
-    /** Returns a limit that the file names or that a user chose earlier. */
+    /** Returns a limit that is wanted or that a user chose earlier. */
     private Optional<String> limit(String field) {
         boolean kept = found.has(field) && !isDefault(field);
         return Optional.ofNullable(sent.get(field))

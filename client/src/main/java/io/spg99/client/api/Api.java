@@ -135,10 +135,16 @@ public final class Api {
      * list must be in the order of their creation.
      */
     public void forEach(String path, Consumer<Json> action) {
+        forEach(path, page -> {}, action);
+    }
+
+    /** @param onPage gets each page before its items */
+    public void forEach(String path, Consumer<Json> onPage, Consumer<Json> action) {
         Set<String> seen = new HashSet<>();
         int offset = 0;
         while (true) {
             Json page = get(query(path, "limit", "" + PAGE, "offset", "" + offset));
+            onPage.accept(page);
             List<Json> items = page.items("items");
             if (offset > 0
                     && (items.isEmpty() || !seen.contains(items.getFirst().text("id")))) {

@@ -157,17 +157,22 @@ final class EachAccess {
      * seconds, so a restore to it would keep a part of the run, or lose earlier commits.
      */
     Instant now(DatabaseName name) {
-        String path = name.path() + "/sql";
+        Json answer = whenThereIsRoom(
+                "POST", name.path() + "/sql", Json.object().with("query", NOW).line());
+        return Instant.parse(answer.items("rows").getFirst().text("now"));
+    }
+
+    /** Repeats a harmless request, also while the server has too many of its kind. */
+    Json whenThereIsRoom(String method, String path, String body) {
         return patiently(() -> {
-            Api.Answer answer = call.api()
-                    .send("POST", path, Json.object().with("query", NOW).line());
+            Api.Answer answer = call.api().send(method, path, body);
             if (answer.status() == TOO_MANY_REQUESTS) {
                 throw Failure.unavailable(answer.json().text("message"));
             }
             if (!answer.good()) {
                 throw call.api().failure(path, answer);
             }
-            return Instant.parse(answer.json().items("rows").getFirst().text("now"));
+            return answer.json();
         });
     }
 

@@ -4,13 +4,14 @@ import io.spg99.client.command.Call;
 import io.spg99.client.command.Command;
 import io.spg99.client.command.Watch;
 import io.spg99.client.io.Failure;
+import io.spg99.client.option.LabelSelector;
 import java.io.IOException;
 import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * {@code spg99 each}: its options, and which of them go together. {@link EachRollout} and {@link EachQuery} do the
- * work.
+ * {@code spg99 each}: its options, and which of them go together. {@link EachRollout}, {@link EachQuery} and
+ * {@link EachDiff} do the work.
  */
 public final class EachCommand {
 
@@ -35,13 +36,18 @@ public final class EachCommand {
         Command command = Command.of(
                         "each",
                         "[PATTERN] " + Command.PROGRAM,
-                        "Run a program, a query or an upgrade on many databases.",
+                        "Run a program, a query, a schema diff or an upgrade on many databases.",
                         EachCommand::run)
                 .option("--from FILE", "Take the databases from a file with one TENANT/DB on each line (-: stdin).")
+                .option(LabelSelector.FORM, "Take only the databases with this label. If repeated, all must match.")
+                .option(EachFilter.CHANGED_SINCE + " TIME", "Take only the databases that may have changed since then.")
                 .option("--include-expiring", "Take the pattern's databases that expire, such as trials.")
                 .option("--skip-expiring", "Leave out the pattern's databases that expire, such as previews.")
                 .option("--skip-imports", "Leave out the pattern's databases whose import is unfinished.")
                 .option("--sql QUERY", "Run this read-only query, and print the rows of all databases.")
+                .option(
+                        EachDiff.OPTION + " TEMPLATE",
+                        "Group the databases by how their schemas differ; exit code 3 if any does.")
                 .option("--upgrade-to VERSION", "Upgrade the databases to this major version of PostgreSQL.")
                 .option("--rehearse", "First run on a branch of each database, and change none if one fails.")
                 .option("--rehearse-only", "End after the rehearsal.")
@@ -70,6 +76,7 @@ public final class EachCommand {
                 .examples(
                         "'shop/customer_*' --rehearse --canary 5 --state v42.jsonl -- ./manage.py migrate",
                         "'shop/*' --sql 'SELECT count(*) FROM invoice' -o csv",
+                        "'shop/*' --label plan=pro --changed-since 24h --diff template",
                         "--from customers.txt --rehearse --upgrade-to 18");
     }
 
@@ -77,24 +84,36 @@ public final class EachCommand {
         checkOptions(call);
         if (call.has("--sql")) {
             EachQuery.run(call);
+        } else if (call.has(EachDiff.OPTION)) {
+            EachDiff.run(call);
         } else {
             EachRollout.run(call);
         }
     }
 
     private static void checkOptions(Call call) {
-        if (call.optionalArgument(0).isPresent() == call.has("--from")) {
+        boolean hasPattern = call.optionalArgument(0).isPresent();
+        if (call.has("--from")
+                ? hasPattern
+                : !hasPattern && LabelSelector.of(call).isEmpty()) {
             throw Failure.wrongCall("give either a pattern in quotes, such as 'shop/customer_*', or --from FILE");
         }
-        long tasks = Stream.of(!call.program().isEmpty(), call.has("--sql"), call.has("--upgrade-to"))
+        long tasks = Stream.of(
+                        !call.program().isEmpty(),
+                        call.has("--sql"),
+                        call.has(EachDiff.OPTION),
+                        call.has("--upgrade-to"))
                 .filter(given -> given)
                 .count();
         if (tasks != 1) {
-            throw Failure.wrongCall("give one of these: a program after --, --sql QUERY, or --upgrade-to VERSION");
+            throw Failure.wrongCall(
+                    "give one of these: a program after --, --sql QUERY, --diff TEMPLATE, or --upgrade-to VERSION");
         }
         for (String option : ONLY_FOR_CHANGES) {
-            if (call.has(option) && call.has("--sql")) {
-                throw Failure.wrongCall(option + " does not apply to --sql, which only reads");
+            for (String reader : List.of("--sql", EachDiff.OPTION)) {
+                if (call.has(option) && call.has(reader)) {
+                    throw Failure.wrongCall("%s does not apply to %s, which only reads".formatted(option, reader));
+                }
             }
         }
         requireIf(call, "--keep-failed", EachOptions.rehearses(call), "--rehearse");
@@ -110,6 +129,9 @@ public final class EachCommand {
         if (EachOptions.runTimeout(call).isPresent() && call.has("--upgrade-to") && !call.has("--check")) {
             throw Failure.wrongCall("--run-timeout does not limit an upgrade: use --max-pause or --timeout");
         }
+        if (call.has("--run-timeout") && call.has(EachDiff.OPTION)) {
+            throw Failure.wrongCall("--run-timeout does not limit a schema diff, which has the server's time limit");
+        }
         requireIf(call, "--postgres-build", call.has("--upgrade-to"), "--upgrade-to");
         requireIf(call, "--max-pause", call.has("--upgrade-to"), "--upgrade-to");
         requireIf(call, "--drop-slots", call.has("--upgrade-to"), "--upgrade-to");
@@ -117,7 +139,8 @@ public final class EachCommand {
         if (call.output().format().equals("csv") && (!call.has("--sql") || call.has("--dry-run"))) {
             throw Failure.wrongCall("-o csv is only for the rows of --sql");
         }
-        for (String option : List.of("--sql", "--check", "--state")) {
+        for (String option : List.of(
+                "--sql", EachDiff.OPTION, "--check", "--state", LabelSelector.OPTION, EachFilter.CHANGED_SINCE)) {
             if (call.value(option).filter(String::isBlank).isPresent()) {
                 throw Failure.wrongCall(option + " is empty");
             }

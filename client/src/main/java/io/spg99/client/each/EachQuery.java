@@ -42,16 +42,13 @@ final class EachQuery {
     }
 
     static void run(Call call) throws IOException {
-        List<Selected> databases = new EachSelection(call).select();
+        EachFilter filter = new EachFilter(call);
+        List<Selected> databases = new EachSelection(call, filter).select();
         if (call.has("--dry-run")) {
-            EachReport.printPlan(
-                    call,
-                    databases.stream()
-                            .map(database -> EachResult.of(database, Status.NOT_RUN))
-                            .toList(),
-                    databases);
+            EachReport.printPlan(call, databases);
         } else {
             new EachQuery(call, databases).run();
+            filter.sayNextTime(false);
         }
     }
 

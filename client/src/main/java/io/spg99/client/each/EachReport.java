@@ -43,6 +43,16 @@ final class EachReport {
                 + words.replace("%s", shown);
     }
 
+    /** Prints the plan of a command that records nothing. */
+    static void printPlan(Call call, List<Selected> databases) {
+        printPlan(
+                call,
+                databases.stream()
+                        .map(database -> EachResult.of(database, Status.NOT_RUN))
+                        .toList(),
+                databases);
+    }
+
     static void printPlan(Call call, List<EachResult> all, List<Selected> pending) {
         Set<Selected> runs = Set.copyOf(pending);
         call.printList(
@@ -83,7 +93,7 @@ final class EachReport {
     /** @param rehearsals by the ID of the database */
     static void print(Call call, List<EachResult> all, Map<String, EachResult> rehearsals) {
         if (call.output().isTable()) {
-            List<String> lines = new ArrayList<>(List.of("Databases: " + counts(all)));
+            List<String> lines = new ArrayList<>(List.of("Databases: " + (all.isEmpty() ? "none." : counts(all))));
             lines.addAll(failures(call, all));
             lines.addAll(skipped(all));
             lines.addAll(notes(all.stream().filter(result -> !isEarlier(result)).toList()));

@@ -54,6 +54,7 @@ final class EachRollout {
     private final EachHistory history;
     private final EachTask task;
     private final Optional<UserProgram> check;
+    private final EachFilter filter;
     private final EachSelection selection;
     private final int parallel;
 
@@ -75,11 +76,19 @@ final class EachRollout {
         this.launcher = new EachLauncher(call, progress, access);
         this.input = new ProgramInput(
                 standardInput(call.caller()), EachLauncher.temporaryDirectory(call.caller()), ProgramInput.PATIENCE);
-        this.selection = new EachSelection(call);
+        this.filter = new EachFilter(call);
+        this.selection = new EachSelection(call, filter);
         this.history = new EachHistory(call, access);
         this.task = call.has("--upgrade-to")
                 ? new EachUpgrade(call, access)
-                : new EachProgram(call, progress, access, launcher, input, history, selection::isTemplate);
+                : new EachProgram(
+                        call,
+                        progress,
+                        access,
+                        launcher,
+                        input,
+                        history,
+                        database -> access.patiently(() -> selection.isTemplate(database)));
         this.check = call.value("--check").map(command -> launcher.find(List.of("/bin/sh", "-c", command)));
         this.parallel = EachOptions.parallel(call);
         this.canariesLeft = EachOptions.number(call, "--canary", 0, 0);
@@ -179,8 +188,7 @@ final class EachRollout {
 
     /** The state file gets a success too, because a later restore of the parent changes nothing in the branch. */
     private Optional<EachResult> inherited(Selected branch, EachState state) {
-        Optional<EachResult> result = selection
-                .parentOf(branch)
+        Optional<EachResult> result = access.patiently(() -> selection.listing().parentOf(branch))
                 .map(parent -> known(parent, state))
                 .orElseGet(() -> ofDeletedParent(branch, state))
                 .flatMap(parent -> EachInheritance.of(branch, parent, history));
@@ -192,7 +200,8 @@ final class EachRollout {
     private Optional<EachResult> ofDeletedParent(Selected branch, EachState state) {
         return state.earlier(Selected.of(Json.object().with("id", branch.parentId())))
                 .map(run -> {
-                    boolean isIntact = access.patiently(() -> selection.deletedParentOf(branch))
+                    boolean isIntact = access.patiently(
+                                    () -> selection.listing().deletedParentOf(branch))
                             .filter(parent -> history.isIntact(new EachResult(parent, run.status(), run.details())))
                             .isPresent();
                     return run.isApplied() && !isIntact ? run.ended(Status.UNKNOWN, "") : run;
@@ -216,7 +225,8 @@ final class EachRollout {
                     break;
                 }
                 if (!pending.isEmpty()) {
-                    progress.say("Created meanwhile: %s.".formatted(Plural.of(pending.size(), "database")));
+                    String how = filter.labels().isEmpty() ? "Created" : "Created or labelled";
+                    progress.say("%s meanwhile: %s.".formatted(how, Plural.of(pending.size(), "database")));
                 }
             }
             return Optional.empty();
@@ -417,6 +427,9 @@ final class EachRollout {
                     .formatted(
                             template.get().database().name(),
                             template.get().details().text(EachReport.POINT_NOTE)));
+        }
+        if (!call.has("--rehearse-only")) {
+            filter.sayNextTime(all.stream().anyMatch(result -> result.details().isTrue(EachReport.EARLIER)));
         }
     }
 }

@@ -20,16 +20,16 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** Finds the databases of {@code spg99 each}, by its pattern or in the file of {@code --from}. */
+/** Finds the databases of {@code spg99 each}, by its pattern or in the file of {@code --from}, and by its filter. */
 final class EachSelection {
 
     /**
@@ -103,32 +103,28 @@ final class EachSelection {
 
     private final Call call;
 
-    /** The databases that the listings have seen, by ID. */
-    private final Map<String, Selected> listed = new HashMap<>();
-
-    /** The deleted databases by tenant and ID, of the tenants for which they were needed. */
-    private final Map<String, Map<String, Selected>> deleted = new HashMap<>();
-
-    /** The IDs of the listed databases that have branches. */
-    private final Set<String> parents = ConcurrentHashMap.newKeySet();
+    private final EachFilter filter;
+    private final EachListing listing;
 
     /** What the pattern has matched and left out, with the reasons. */
     private final Map<Selected, Skip> skipped = new LinkedHashMap<>();
 
-    EachSelection(Call call) {
+    EachSelection(Call call, EachFilter filter) {
         this.call = call;
+        this.filter = filter;
+        this.listing = new EachListing(call, filter);
     }
 
     /**
      * Returns the databases in the order of their runs, and says which ones a pattern skips.
      *
-     * @throws Failure if there is none, or if the options do not say what to do with one
+     * @throws Failure if there is none for another reason than {@code --changed-since}, or if the options do not say what to do with one
      */
     List<Selected> select() throws IOException {
         if (call.has("--from")) {
             return fromFile(call.required("--from"));
         }
-        List<Selected> found = match();
+        List<Selected> found = match(database -> true);
         Map<Skip, List<String>> names = new TreeMap<>();
         skipped.forEach((database, reason) -> names.computeIfAbsent(reason, any -> new ArrayList<>())
                 .add(database.name().toString()));
@@ -144,14 +140,31 @@ final class EachSelection {
         names.forEach(
                 (reason, some) -> call.say("The pattern skips %s: %s.".formatted(reason.words, Cells.some(some))));
         if (found.isEmpty()) {
-            throw Failure.failed("no database on %s matches '%s'".formatted(call.serverUrl(), call.argument(0)));
+            // A mistyped pattern or label must not look like a quiet night.
+            explainNone("'%s'".formatted(pattern()), () -> listing.hasAny(pattern(), matcher(pattern())));
         }
         return found;
     }
 
-    /** Returns what the pattern matches now. A file names no further databases. */
+    /** @throws Failure unless the selection is empty only because nothing has changed */
+    private void explainNone(String selector, BooleanSupplier hasUnchanged) {
+        String what = selector + (filter.labels().isEmpty() ? "" : " and " + filter.labels());
+        if (filter.since().isEmpty() || !hasUnchanged.getAsBoolean()) {
+            throw Failure.failed("no database on %s matches %s".formatted(call.serverUrl(), what));
+        }
+        call.say("No database that matches %s has changed since %s."
+                .formatted(what, filter.since().get()));
+    }
+
+    /**
+     * Returns what the pattern matches now. A file names no further databases. A change since the first listing is left
+     * to the next command, because customers would otherwise keep this one running.
+     */
     List<Selected> selectAgain() {
-        return call.has("--from") ? List.of() : match();
+        Instant began = filter.next().orElse(Instant.MIN);
+        return call.has("--from")
+                ? List.of()
+                : match(database -> database.createdAt().filter(began::isAfter).isEmpty());
     }
 
     /** Returns what the last listing has left out. */
@@ -159,37 +172,23 @@ final class EachSelection {
         return Collections.unmodifiableMap(skipped);
     }
 
-    /** Returns empty for a database that is no branch, or whose parent was deleted before the command. */
-    Optional<Selected> parentOf(Selected branch) {
-        return Optional.ofNullable(listed.get(branch.parentId()));
-    }
-
-    /** Returns a deleted parent as it was at its end, unless it was purged. */
-    Optional<Selected> deletedParentOf(Selected branch) {
-        Map<String, Selected> ofTenant = deleted.computeIfAbsent(branch.name().tenant(), tenant -> {
-            Map<String, Selected> found = new HashMap<>();
-            call.api()
-                    .forEach(
-                            Api.query(branch.name().listPath(), "deleted", "true"),
-                            database -> found.put(database.text("id"), Selected.of(database)));
-            return found;
-        });
-        return Optional.ofNullable(ofTenant.get(branch.parentId()));
+    EachListing listing() {
+        return listing;
     }
 
     /** A template has no branch before its first customer signs up. */
     boolean isTemplate(Selected database) {
-        return parents.contains(database.id())
-                || database.name().database().toLowerCase(Locale.ROOT).contains("template");
+        return database.name().database().toLowerCase(Locale.ROOT).contains("template")
+                || listing.hasBranches(database);
     }
 
     /** A template that keeps its old schema gives it to every new customer. */
     void remindOfTemplates(List<Selected> selected) {
         Set<String> ids = selected.stream().map(Selected::id).collect(Collectors.toSet());
         List<String> missing = selected.stream()
-                .map(Selected::parentId)
-                .filter(parent -> listed.containsKey(parent) && !ids.contains(parent))
-                .map(parent -> Objects.requireNonNull(listed.get(parent)).name().toString())
+                .filter(branch -> !ids.contains(branch.parentId()))
+                .flatMap(branch -> listing.parentOf(branch).stream())
+                .map(parent -> parent.name().toString())
                 .distinct()
                 .toList();
         if (!missing.isEmpty()) {
@@ -199,21 +198,25 @@ final class EachSelection {
     }
 
     /** Parents come last, so a template is no canary, and its new copies get the change from the next listing. */
-    private List<Selected> match() {
+    private List<Selected> match(Predicate<Selected> wanted) {
         skipped.clear();
-        DatabaseName pattern = pattern(call.argument(0));
-        Pattern names = glob(pattern.database());
+        DatabaseName pattern = pattern();
+        // The list of one tenant has only its databases, whether the pattern has its name or its ID.
+        boolean hasOneTenant = !hasWildcard(pattern.tenant());
+        Predicate<Json> matches = matcher(hasOneTenant ? new DatabaseName("*", pattern.database()) : pattern);
         List<Selected> found = new ArrayList<>();
-        for (String tenant : tenants(pattern.tenant())) {
-            list(tenant, database -> {
-                Selected selected = Selected.of(database);
-                boolean byWildcard = hasWildcard(pattern.database());
-                if (names.matcher(selected.name().database()).matches() && !(byWildcard && isTemporary(database))) {
-                    whySkipped(database)
-                            .filter(any -> byWildcard)
-                            .ifPresentOrElse(reason -> skipped.put(selected, reason), () -> found.add(selected));
-                }
-            });
+        Consumer<Json> take = database -> {
+            Selected selected = Selected.of(database);
+            if (matches.test(database) && wanted.test(selected)) {
+                whySkipped(database)
+                        .filter(any -> hasWildcard(pattern.database()))
+                        .ifPresentOrElse(reason -> skipped.put(selected, reason), () -> found.add(selected));
+            }
+        };
+        if (hasOneTenant) {
+            listing.ofTenant(pattern.tenant(), take);
+        } else {
+            listing.ofTenants(glob(pattern.tenant()), take);
         }
         Set<String> last = found.stream().map(Selected::parentId).collect(Collectors.toSet());
         found.sort(Comparator.comparing((Selected one) -> last.contains(one.id()))
@@ -221,7 +224,17 @@ final class EachSelection {
         return found;
     }
 
-    private static DatabaseName pattern(String text) {
+    private static Predicate<Json> matcher(DatabaseName pattern) {
+        Predicate<String> tenants = glob(pattern.tenant());
+        Predicate<String> names = glob(pattern.database());
+        return database -> tenants.test(database.text("tenant"))
+                && names.test(database.text("name"))
+                && !(hasWildcard(pattern.database()) && isTemporary(database));
+    }
+
+    /** A label alone selects among the databases of all tenants. */
+    private DatabaseName pattern() {
+        String text = call.optionalArgument(0).orElse("*/*");
         if (!text.matches("[\\w$*?-]+/[\\w$*?-]+")) {
             throw Failure.wrongCall(
                     "'%s' is not a pattern: write TENANT/DATABASE with * and ?, such as 'shop/customer_*'"
@@ -230,18 +243,19 @@ final class EachSelection {
         return DatabaseName.parse(text);
     }
 
-    private static boolean hasWildcard(String pattern) {
+    static boolean hasWildcard(String pattern) {
         return pattern.contains("*") || pattern.contains("?");
     }
 
-    private static Pattern glob(String pattern) {
-        return Pattern.compile(pattern.replace("$", "\\$").replace('?', '.').replaceAll("\\*+", ".*"));
+    private static Predicate<String> glob(String pattern) {
+        return Pattern.compile(pattern.replace("$", "\\$").replace('?', '.').replaceAll("\\*+", ".*"))
+                .asMatchPredicate();
     }
 
     /**
      * Whether it is a {@link TemporaryBranch}, or the branch of a schema diff or a table restore. None is a customer.
      */
-    private static boolean isTemporary(Json database) {
+    static boolean isTemporary(Json database) {
         return !database.isNull("expires_at")
                 && database.text("name").matches(".*_(rehearsal|export|diff|table)_\\p{XDigit}{8}");
     }
@@ -257,31 +271,6 @@ final class EachSelection {
         return database.isNull("import") ? Optional.empty() : Optional.of(Skip.IMPORTS);
     }
 
-    private List<String> tenants(String pattern) {
-        if (!hasWildcard(pattern)) {
-            return List.of(pattern);
-        }
-        List<String> names = new ArrayList<>();
-        call.api().forEach("/v2/tenants", tenant -> {
-            if (!tenant.text("state").equals("deleting")) {
-                names.add(tenant.text("name"));
-            }
-        });
-        return names.stream().filter(glob(pattern).asMatchPredicate()).toList();
-    }
-
-    private void list(String tenant, Consumer<Json> action) {
-        call.api().forEach(Api.path("v2", "tenants", tenant, "dbs"), database -> {
-            if (!database.text("state").equals("deleting")) {
-                listed.put(database.text("id"), Selected.of(database));
-                if (!isTemporary(database)) {
-                    parents.add(database.text("parent_id"));
-                }
-                action.accept(database);
-            }
-        });
-    }
-
     /** Keeps the order of the file, so its first lines are the canaries. */
     private List<Selected> fromFile(String file) throws IOException {
         byte[] bytes = TextInput.bytes(call.caller(), "--from", file);
@@ -294,20 +283,26 @@ final class EachSelection {
         }
         Set<String> wanted = lines.keySet().stream().map(DatabaseName::tenant).collect(Collectors.toSet());
         Map<DatabaseName, Selected> found = new HashMap<>();
-        for (String tenant : tenants("*")) {
-            if (wanted.contains(tenant)) {
-                list(tenant, database -> found.put(Selected.of(database).name(), Selected.of(database)));
-            }
-        }
+        listing.ofTenants(
+                wanted::contains, database -> found.put(Selected.of(database).name(), Selected.of(database)));
+        Map<DatabaseName, Boolean> others = listing.findUnlisted(
+                lines.keySet().stream().filter(name -> !found.containsKey(name)).collect(Collectors.toSet()));
         List<String> unknown = lines.entrySet().stream()
-                .filter(line -> !found.containsKey(line.getKey()))
+                .filter(line -> !found.containsKey(line.getKey()) && !others.containsKey(line.getKey()))
                 .map(line -> "%s (line %d)".formatted(line.getKey(), line.getValue()))
                 .toList();
         if (!unknown.isEmpty()) {
             throw Failure.failed("%s names %s that %s does not have: %s; nothing was run"
                     .formatted(source, Plural.of(unknown.size(), "database"), call.serverUrl(), Cells.some(unknown)));
         }
-        return lines.keySet().stream().map(found::get).toList();
+        List<Selected> selected = lines.keySet().stream()
+                .filter(found::containsKey)
+                .map(found::get)
+                .toList();
+        if (selected.isEmpty()) {
+            explainNone(source, () -> others.containsValue(true));
+        }
+        return selected;
     }
 
     /** Returns each name with the first line that has it. */

@@ -28,7 +28,12 @@ public record TimeOptions(Instant now, ZoneId local) {
      * is counted in such days.
      */
     public static String past(String option, String text) {
-        return (Times.isDay(text) ? new TimeOptions(Instant.now(), ZoneOffset.UTC) : from(Instant.now()))
+        return past(option, text, Instant.now());
+    }
+
+    /** @param now from where a duration counts */
+    public static String past(String option, String text, Instant now) {
+        return (Times.isDay(text) ? new TimeOptions(now, ZoneOffset.UTC) : from(now))
                 .before(option, text)
                 .orElseThrow(() ->
                         Failure.wrongCall("%s %s: %s, or how long ago: 10m, 2h, 7d".formatted(option, text, RULE)))

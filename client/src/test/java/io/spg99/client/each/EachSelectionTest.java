@@ -170,6 +170,16 @@ class EachSelectionTest extends EachFixture {
             shop/* true                            | unexpected argument 'true'
             shop/* -- ./missing --help             | there is no program './missing'
             shop/* --sql x --rehearse              | --rehearse does not apply to --sql
+            shop/* --diff a --sql x                | give one of these
+            shop/* --diff a --state v.jsonl        | --state does not apply to --diff
+            shop/* --diff a --run-timeout 1m       | does not limit a schema diff
+            shop/* --diff=                         | --diff is empty
+            */* --diff a                           | write TENANT/DATABASE
+            shop/* --label plan -- true            | --label:
+            shop/* --label= -- true                | --label is empty
+            shop/* --changed-since= -- true        | --changed-since is empty
+            shop/* --changed-since soon -- true    | must be a date
+            --changed-since 1d -- true             | give either a pattern
             shop/* --check true -- true            | --check needs --canary
             shop/* --keep-failed -- true           | --keep-failed needs --rehearse
             shop/* --retry -- true                 | --retry needs --state

@@ -8,6 +8,8 @@ import io.spg99.client.FakeApiServer;
 import io.spg99.client.FakeApiServer.Outcome;
 import io.spg99.client.api.Api;
 import io.spg99.client.io.Json;
+import io.spg99.client.option.LabelSelector;
+import io.spg99.settings.Labels;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -20,6 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -34,6 +37,9 @@ final class FakeCustomers implements AutoCloseable {
 
     /** What the clock of each database says. The API's {@code Date} header has another time. */
     static final String NOW = "2031-05-06T07:08:09.123456Z";
+
+    /** What a filtered list gives as the time for the next one. */
+    static final String NEXT = "2031-05-06T07:00:00Z";
 
     static final String CA = "the platform's CA";
 
@@ -91,6 +97,8 @@ final class FakeCustomers implements AutoCloseable {
     Json add(String name) {
         Json database = platform.database("shop", name)
                 .with("generation", 1)
+                .with("labels", Json.object())
+                .with("created_at", "2020-01-01T00:00:00Z")
                 .with("history_retention", "1d")
                 .with("postgres_version", 17);
         databases.add(database);
@@ -119,6 +127,10 @@ final class FakeCustomers implements AutoCloseable {
     }
 
     private Optional<Api.Answer> answer(String method, URI uri, Json body) throws IOException {
+        if (uri.getPath().equals("/v2/dbs")) {
+            requests.add("GET all?" + uri.getRawQuery());
+            return Optional.of(page(uri));
+        }
         if (!uri.getPath().startsWith(LIST)) {
             return Optional.empty();
         }
@@ -157,6 +169,13 @@ final class FakeCustomers implements AutoCloseable {
             }
             case "GET clients" -> {
                 return reportsLogins ? Json.object().with("recent_logins", recentLogins(name)) : Json.object();
+            }
+            case "GET diff" -> {
+                String diff = database.text("diff");
+                return Json.object()
+                        .with("identical", diff.isEmpty())
+                        .with("changes", Json.parse(diff.isEmpty() ? "[]" : "[{\"change\": \"added\"}]"))
+                        .with("diff", diff.isEmpty() ? "" : "--- template\n+++ " + name + "\n" + diff);
             }
             case "POST restore-points" -> Files.createFile(point(name));
             case "GET restore-points" -> {
@@ -202,11 +221,27 @@ final class FakeCustomers implements AutoCloseable {
                 .with("items", Json.list(logins == 0 ? List.of() : List.of(login)));
     }
 
+    /** A database passes the filter of changes if its field {@code changed} is true. */
     private Api.Answer page(URI uri) {
-        int offset = Integer.parseInt(uri.getQuery().replaceFirst(".*offset=", ""));
-        List<Json> all = uri.getQuery().contains("deleted=true") ? deleted : databases;
-        List<Json> items = all.stream().skip(offset).limit(500).toList();
-        return good(200, Json.object().with("items", Json.list(items)).with("total", all.size()));
+        Map<String, String> query = Stream.of(uri.getQuery().split("&", -1))
+                .map(pair -> pair.split("=", 2))
+                .collect(Collectors.toMap(pair -> pair[0], pair -> pair[1]));
+        LabelSelector labels = new LabelSelector(Labels.parse(query.getOrDefault("label", "none")));
+        List<Json> all = (query.containsKey("deleted") ? deleted : databases)
+                .stream()
+                        .filter(labels::matches)
+                        .filter(database -> !query.containsKey("changed_since") || database.isTrue("changed"))
+                        .filter(database -> database.text("parent_id")
+                                .equals(query.getOrDefault("parent", database.text("parent_id"))))
+                        .filter(database ->
+                                ("shop/" + database.text("name")).contains(query.getOrDefault("search", "")))
+                        .toList();
+        List<Json> items = all.stream()
+                .skip(Integer.parseInt(query.getOrDefault("offset", "0")))
+                .limit(Integer.parseInt(query.get("limit")))
+                .toList();
+        Json page = Json.object().with("items", Json.list(items)).with("total", all.size());
+        return good(200, query.containsKey("changed_since") ? page.with("next_changed_since", NEXT) : page);
     }
 
     private Api.Answer branch(Json body) {

@@ -60,7 +60,12 @@ public final class DiffCommand {
             call.printOne(answer);
             return;
         }
-        String text = Cells.plainLines(answer.text("diff"));
+        printText(call, answer.text("diff"));
+    }
+
+    /** Prints a diff without control characters, and in colour on a terminal. */
+    public static void printText(Call call, String diff) {
+        String text = Cells.plainLines(diff);
         call.output().raw(call.caller().colours() ? coloured(text) : text);
     }
 

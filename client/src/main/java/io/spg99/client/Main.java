@@ -1,5 +1,6 @@
 package io.spg99.client;
 
+import io.spg99.client.command.database.RenameCommand;
 import io.spg99.client.api.Http;
 import io.spg99.client.apply.ApplyCommand;
 import io.spg99.client.apply.InventoryCommand;
@@ -85,6 +86,7 @@ public final class Main {
                         TenantCommands.all().stream(),
                         DatabaseCommands.all().stream(),
                         Stream.of(
+                                RenameCommand.command(),
                                 GroupCommands.move(),
                                 TransferCommands.importCommand(),
                                 TransferCommands.cutoverCommand(),

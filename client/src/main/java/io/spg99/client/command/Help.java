@@ -51,7 +51,7 @@ public final class Help {
                     "db history, db restore, db reset, db diff, db undelete, db rotate, db require-script, point"),
             new Section(
                     "Import, export and migrate",
-                    "db import, db cutover, db export, pg_dump, db upgrade, each, apply, inventory"),
+                    "db import, db cutover, db export, db rename, pg_dump, db upgrade, each, apply, inventory"),
             new Section("Watch", "top, queries, logs, clients, jobs, events, operations, audit, usage"),
             new Section("Tenants, keys and logins", "tenant, key, grant, people, logins, login, logout, profile"),
             new Section("Tools", "mcp, api, pgbench, completion"),

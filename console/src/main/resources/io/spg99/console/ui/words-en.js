@@ -252,6 +252,7 @@ export default {
   o_ensureDatabase: 'set up',
   o_changeDatabase: 'changed the settings of',
   o_deleteDatabase: 'deleted',
+  o_renameDatabase: 'renamed',
   o_undeleteDatabase: 'undeleted',
   recently_deleted: 'Recently deleted',
   o_startDatabase: 'woke',

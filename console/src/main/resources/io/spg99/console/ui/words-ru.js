@@ -252,6 +252,7 @@ export default {
   o_ensureDatabase: '— создана или настроена',
   o_changeDatabase: '— изменены настройки',
   o_deleteDatabase: '— удалена',
+  o_renameDatabase: '— переименована',
   o_undeleteDatabase: '— возвращена',
   recently_deleted: 'Недавно удалённые',
   o_startDatabase: '— разбужена',

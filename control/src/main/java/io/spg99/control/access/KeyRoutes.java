@@ -151,7 +151,8 @@ public record KeyRoutes(
                 List.of(),
                 Optional.empty(),
                 Optional.empty(),
-                List.of());
+                List.of(),
+                Optional.empty());
         return keys.create(
                         name,
                         KeyScope.GLOBAL,

@@ -1,5 +1,6 @@
 package io.spg99.control.audit;
 
+import io.spg99.control.operation.Renamed;
 import static java.util.concurrent.CompletableFuture.completedStage;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -76,6 +77,7 @@ public final class AuditedRequest implements AuditTrail {
     private volatile Optional<TemporaryLoginRows.Login> login = Optional.empty();
     private volatile boolean replayed;
     private volatile List<Operation.Change> changes = List.of();
+    private volatile Optional<String> renamedId = Optional.empty();
 
     AuditedRequest(AuditRows rows, Route route, HttpRequest http) {
         this.rows = rows;
@@ -136,7 +138,13 @@ public final class AuditedRequest implements AuditTrail {
     /** {@link AuditRecorder} writes the entry with the response, also for a request that reaches no operation. */
     @Override
     public <T> CompletionStage<T> record(Supplier<CompletionStage<T>> operation) {
-        return operation.get();
+        return operation.get().thenApply(result -> {
+            if (result instanceof Renamed renamed) {
+                renamedId = Optional.of(renamed.databaseId());
+                changed(renamed.changes());
+            }
+            return result;
+        });
     }
 
     @Override
@@ -152,6 +160,10 @@ public final class AuditedRequest implements AuditTrail {
 
     static List<Operation.Change> changes(HttpRequest request) {
         return request.getAttribute(KEY).map(audited -> audited.changes).orElse(List.of());
+    }
+
+    static Optional<String> renamedId(HttpRequest request) {
+        return request.getAttribute(KEY).flatMap(audited -> audited.renamedId);
     }
 
     /** Returns the names of the tenant and the database in the path, which may have their IDs. */
@@ -201,6 +213,7 @@ public final class AuditedRequest implements AuditTrail {
                         .or(() -> body.shown(TENANT).filter(name -> accepted));
         List<Field> fields = fields(accepted && !anonymous);
         text(answer, "id")
+                .or(() -> renamedId)
                 .or(() -> names.key().flatMap(name -> part(OTHER_KEY)))
                 .ifPresent(id -> fields.add(new Field("id", Optional.of(id))));
         return new AuditEntry(
@@ -259,7 +272,7 @@ public final class AuditedRequest implements AuditTrail {
         if (pattern.endsWith("/tenants")) {
             return TENANT;
         }
-        if (pattern.endsWith("/dbs") || pattern.endsWith("/adopt")) {
+        if (pattern.endsWith("/dbs") || pattern.endsWith("/adopt") || pattern.endsWith("/rename")) {
             return DATABASE;
         }
         return pattern.endsWith("/contact") ? "person" : "target";

@@ -81,7 +81,8 @@ public record OperationLog(EventRows events, OperationIds names) {
                 AuditedRequest.changes(request.http()),
                 response.getAttribute(FROM),
                 response.getAttribute(BEGUN).map(Begun::id),
-                response.getAttribute(BEGUN).map(Begun::losses).orElse(List.of())));
+                response.getAttribute(BEGUN).map(Begun::losses).orElse(List.of()),
+                AuditedRequest.renamedId(request.http())));
     }
 
     void add(Operation operation) {

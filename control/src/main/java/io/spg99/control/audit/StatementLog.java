@@ -1,5 +1,8 @@
 package io.spg99.control.audit;
 
+import java.util.LinkedHashMap;
+import java.util.Map;
+import io.spg99.control.operation.Renamed;
 import static java.util.concurrent.CompletableFuture.failedStage;
 
 import io.spg99.base.time.ClusterClock;
@@ -30,6 +33,7 @@ public record StatementLog(AuditRecorder audit, OperationLog events) {
         return work.get()
                 .<CompletionStage<T>>handle((result, failure) -> {
                     if (failure == null) {
+                        Optional<Renamed> renamed = result instanceof Renamed done ? Optional.of(done) : Optional.empty();
                         events.add(new Operation(
                                 ClusterClock.now(),
                                 Operation.KIND,
@@ -38,11 +42,12 @@ public record StatementLog(AuditRecorder audit, OperationLog events) {
                                 database(statement),
                                 statement.actor(),
                                 "api",
+                                changes(renamed),
+                                Optional.empty(),
+                                Optional.empty(),
                                 List.of(),
-                                Optional.empty(),
-                                Optional.empty(),
-                                List.of()));
-                        return audit.store(entry(statement, Optional.empty()), false)
+                                renamed.map(Renamed::databaseId)));
+                        return audit.store(entry(statement, Optional.empty(), renamed), false)
                                 .thenApply(stored -> result);
                     }
                     Throwable cause = Refused.cause(failure);
@@ -62,10 +67,16 @@ public record StatementLog(AuditRecorder audit, OperationLog events) {
     }
 
     private <T> CompletionStage<T> refused(Audited statement, ApiError error, StatementRefusal refusal) {
-        return audit.store(entry(statement, Optional.of(error)), false).thenCompose(stored -> failedStage(refusal));
+        return audit.store(entry(statement, Optional.of(error), Optional.empty()), false).thenCompose(stored -> failedStage(refusal));
     }
 
-    private static AuditEntry entry(Audited statement, Optional<ApiError> error) {
+    private static List<Operation.Change> changes(Optional<Renamed> renamed) {
+        return renamed.map(Renamed::changes).orElse(List.of());
+    }
+
+    private static AuditEntry entry(Audited statement, Optional<ApiError> error, Optional<Renamed> renamed) {
+        Map<String, Object> fields = new LinkedHashMap<>(statement.fields());
+        renamed.ifPresent(done -> fields.put("id", done.databaseId()));
         int status = error.map(ApiError::status)
                 .orElse(statement.action() == Action.CREATE ? StatusCodes.CREATED : StatusCodes.OK)
                 .intValue();
@@ -86,8 +97,8 @@ public record StatementLog(AuditRecorder audit, OperationLog events) {
                         action(statement),
                         database(statement).filter(name -> status != StatusCodes.NOT_FOUND.intValue()),
                         Optional.empty(),
-                        AuditFields.of(ApiJson.MAPPER.valueToTree(statement.fields()), error.isEmpty()),
-                        List.of(),
+                        AuditFields.of(ApiJson.MAPPER.valueToTree(fields), error.isEmpty()),
+                        changes(renamed),
                         result,
                         status,
                         error.map(ApiError::error),

@@ -38,7 +38,7 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.StatusCode;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
 
-/** Creates, branches, lists, describes, changes, deletes, starts, stops, restarts and scales databases. */
+/** Creates, branches, lists, describes, changes, renames, deletes, starts, stops, restarts and scales databases. */
 public record DatabaseRoutes(
         ApiSettings settings,
         PathTargets targets,
@@ -87,6 +87,10 @@ public record DatabaseRoutes(
                 Route.post(one + "/undelete", this::undelete)
                         .rightsOf(DatabaseUse.UNDELETE)
                         .optionalBody(List.of("name", "tenant")),
+                Route.post(one + "/rename", this::rename)
+                        .rightsOf(DatabaseUse.RENAME)
+                        .query("force")
+                        .body(List.of("name")),
                 Route.post(one + "/start", this::start).rightsOf(DatabaseUse.START_OR_STOP),
                 Route.post(one + "/stop", this::stop).rightsOf(DatabaseUse.START_OR_STOP),
                 Route.post(one + "/restart", this::restart).rightsOf(DatabaseUse.START_OR_STOP),
@@ -226,6 +230,17 @@ public record DatabaseRoutes(
                 operations.undelete(
                         request.asCaller(),
                         new DatabaseOperations.Undelete(request.target(), name.apply("name"), name.apply("tenant"))));
+    }
+
+    private CompletionStage<HttpResponse> rename(ApiRequest request) {
+        DatabaseOperations.Rename wanted =
+                new DatabaseOperations.Rename(request.target(), request.body().name("name"), request.flag("force"));
+        return operations.rename(request.asCaller(), wanted).thenCompose(renamed -> answer(
+                        request,
+                        StatusCodes.OK,
+                        databases.describe(renamed.databaseId()).thenCompose(answers::applied))
+                .thenApply(response ->
+                        renamed.changes().isEmpty() ? response.addAttribute(OperationLog.ROUTINE, true) : response));
     }
 
     private CompletionStage<HttpResponse> start(ApiRequest request) {

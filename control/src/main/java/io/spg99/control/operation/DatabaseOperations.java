@@ -22,7 +22,8 @@ import java.util.function.Supplier;
  */
 public final class DatabaseOperations {
 
-    public record Rename(DatabaseTarget target, String to) {}
+    /** @param force also while clients are connected */
+    public record Rename(DatabaseTarget target, String to, boolean force) {}
 
     /** @param force also while clients are connected */
     public record Delete(DatabaseTarget target, boolean force, boolean purge, boolean ifExists) {}
@@ -92,8 +93,8 @@ public final class DatabaseOperations {
         return run(caller, () -> changes.completeImport(caller, database));
     }
 
-    public CompletionStage<?> rename(Caller caller, Rename request) {
-        return run(caller, () -> renames.rename(caller, request.target(), request.to()));
+    public CompletionStage<Renamed> rename(Caller caller, Rename request) {
+        return run(caller, () -> renames.rename(caller, request));
     }
 
     /** Returns empty if there was no such database, and the request allows that. */

@@ -1,5 +1,7 @@
 package io.spg99.control.operation;
 
+import static java.util.concurrent.CompletableFuture.completedStage;
+import io.spg99.control.operation.DatabaseOperations.Rename;
 import io.spg99.base.thread.Delay;
 import io.spg99.catalog.database.DatabaseRow;
 import io.spg99.catalog.database.DatabaseRows;
@@ -18,9 +20,7 @@ import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.preflight.HistoryAction;
 import io.spg99.lifecycle.view.DatabaseView;
 import java.time.Duration;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import org.apache.pekko.Done;
 
 /**
  * Renames a database. The catalog keeps names unique, so its commit decides the rename. The
@@ -43,8 +43,10 @@ record RenameDatabase(
     /**
      * Completes when the new name works at every Gateway and the old one is free. It stops the writer and the replicas.
      */
-    CompletionStage<Done> rename(Caller caller, DatabaseTarget target, String to) {
+    CompletionStage<Renamed> rename(Caller caller, Rename request) {
         CallerRights.require(caller, DatabaseUse.RENAME);
+        DatabaseTarget target = request.target();
+        String to = request.to();
         DatabaseNames.requireValid(to);
         boolean repeated = caller instanceof Caller.Session session && session.repeated();
         return targets.tenant(caller, target.tenant())
@@ -52,32 +54,62 @@ record RenameDatabase(
                 .thenCompose(taken -> targets.lookUp(caller, target, DatabaseUse.RENAME)
                         .thenCompose(found -> {
                             if (repeated && found.isEmpty() && taken.isPresent()) {
-                                return CompletableFuture.completedStage(Done.getInstance());
+                                return completedStage(
+                                        new Renamed(taken.get().row().id(), target.database(), to));
                             }
                             DatabaseRow database = found.orElseThrow(() -> Refused.noDatabase(target.database()))
                                     .row();
                             DatabaseNames.require(caller, to);
+                            if (caller instanceof Caller.Key && database.spec().name().equals(to)) {
+                                return repeat(database, to);
+                            }
                             if (taken.isPresent()) {
                                 throw Refused.nameTaken(to);
                             }
-                            return otherSessions
-                                    .requireUnusedByOthers(caller, database.spec())
-                                    .thenCompose(_ -> renameWhenUnused(database, to));
+                            return requireRenamable(caller, database)
+                                    .thenCompose(_ -> otherSessions.requireUnusedByOthers(caller, database.spec()))
+                                    .thenCompose(_ -> renameWhenUnused(caller, database, request));
                         }));
     }
 
-    private CompletionStage<Done> renameWhenUnused(DatabaseRow database, String to) {
-        String id = database.spec().databaseId();
+    /** The catalog has the name already, but the first request may have failed to tell the actor. */
+    private CompletionStage<Renamed> repeat(DatabaseRow database, String to) {
+        return replies.current(database.id())
+                .thenCompose(now -> now.view().name().equals(to)
+                        ? rows.knownToAllGateways().thenApply(_ -> new Renamed(database.id(), to, to))
+                        : renameFrom(database.id(), now.view().name(), to));
+    }
+
+    private CompletionStage<Void> requireRenamable(Caller caller, DatabaseRow database) {
         String old = database.spec().name();
         // A plan does not count the standard databases, so each rename would give the account one more database.
         if (DatabaseNames.isStandard(old)) {
-            throw Refused.denied("rename", "Tools expect a database named \"" + old + "\".", "Copy it instead.");
+            throw caller instanceof Caller.Key
+                    ? Refused.conflict("tools expect a database named \"" + old + "\": create a branch of it instead")
+                    : Refused.denied("rename", "Tools expect a database named \"" + old + "\".", "Copy it instead.");
         }
-        return OperationWaits.POLLS
-                .poll(() -> replies.hasClients(id), clients -> !clients, OperationWaits.CLIENTS_LIMIT)
-                .thenCompose(clients -> {
+        return siblings.withId(database.id()).thenAccept(entry -> {
+            if (entry.filter(SiblingRows.Entry::importing).isPresent()) {
+                throw Refused.conflict("the import into the database is unfinished: rename it when that is complete");
+            }
+        });
+    }
+
+    private CompletionStage<Renamed> renameWhenUnused(Caller caller, DatabaseRow database, Rename request) {
+        String id = database.id();
+        String to = request.to();
+        CompletionStage<Boolean> inUse = request.force()
+                ? completedStage(false)
+                : OperationWaits.POLLS.poll(
+                        () -> replies.hasClients(id), clients -> !clients, OperationWaits.CLIENTS_LIMIT);
+        return inUse.thenCompose(clients -> {
                     if (clients) {
-                        throw SessionRules.inUse(old, "Close its sessions first.");
+                        throw caller instanceof Caller.Key
+                                ? Refused.of(
+                                                Refused.Kind.IN_USE,
+                                                "the database has clients: close them, or end them with force=true")
+                                        .mentioning("force=true")
+                                : SessionRules.inUse(database.spec().name(), "Close its sessions first.");
                     }
                     return checks.require(HistoryAction.RENAME, database);
                 })
@@ -100,10 +132,10 @@ record RenameDatabase(
         return view.name();
     }
 
-    private CompletionStage<Done> renameFrom(String id, String from, String to) {
+    private CompletionStage<Renamed> renameFrom(String id, String from, String to) {
         return rows.rename(id, from, to)
                 .thenCompose(decided ->
-                        tellActor(id, from, to).thenCombine(rows.knownToAllGateways(), (told, known) -> known));
+                        tellActor(id, from, to).thenCombine(rows.knownToAllGateways(), (_, _) -> new Renamed(id, from, to)));
     }
 
     private CompletionStage<AppliedChange> tellActor(String id, String from, String to) {

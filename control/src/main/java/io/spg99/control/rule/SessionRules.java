@@ -27,7 +27,7 @@ public final class SessionRules {
     static void require(Caller.Session session, Entry target, DatabaseUse use) {
         requireReachable(session.database(), target, use.verb());
         if (use.is(DatabaseUse.Trait.MANAGED)) {
-            requireManaged(target, use.verb());
+            requireManaged(target, use);
         }
         CallerRights.requireUnprotected(target.view(), use);
         if (use == DatabaseUse.DELETE && target.attributes().template()) {
@@ -87,15 +87,22 @@ public final class SessionRules {
                 DatabaseSetting.SQL_MANAGED.valueIn(database.view().more()));
     }
 
-    private static void requireManaged(Entry database, String action) {
+    private static void requireManaged(Entry database, DatabaseUse use) {
         if (!isManaged(database)) {
             String name = database.spec().name();
+            String allowing = "'spg99 db set %s/%s --sql-managed on'".formatted(database.spec().tenant(), name);
             throw Refused.denied(
-                    action,
+                    use.verb(),
                     "Database \"" + name + "\" was not created by SQL.",
-                    "Allow it with 'spg99 db set %s/%s --sql-managed on', or use the API."
-                            .formatted(database.spec().tenant(), name));
+                    use == DatabaseUse.RENAME
+                            ? howToRename(database) + ", or allow the statement with " + allowing + "."
+                            : "Allow it with " + allowing + ", or use the API.");
         }
+    }
+
+    /** Returns the beginning of a hint. */
+    public static String howToRename(Entry database) {
+        return "Run 'spg99 db rename %s/%s NEW_NAME'".formatted(database.spec().tenant(), database.spec().name());
     }
 
     public static boolean isBeingDeleted(DatabaseRow database) {

@@ -43,7 +43,7 @@ record SiblingStatement(SiblingRequest request, Caller.Session caller, DatabaseO
                 done(operations.rename(
                         caller,
                         new DatabaseOperations.Rename(
-                                target, request.option("to").orElseThrow())));
+                                target, request.option("to").orElseThrow(), false)));
             case ALTER -> {
                 DatabaseOptions options = DatabaseOptions.ofAlter(request);
                 yield done(operations.change(

@@ -150,9 +150,12 @@ public final class SiblingStatements {
             return roles.listOthers(database);
         }
         Optional<String> role = request.option(SiblingRequest.AS_ROLE);
-        Action action = request.kind() == Kind.CREATE
-                ? Action.CREATE
-                : request.kind() == Kind.DROP ? Action.DELETE : Action.CHANGE;
+        Action action = switch (request.kind()) {
+            case CREATE -> Action.CREATE;
+            case DROP -> Action.DELETE;
+            case RENAME -> Action.RENAME;
+            default -> Action.CHANGE;
+        };
         AuditTrail audit = audit(new TenantApi.Audited(
                 action,
                 "SQL in " + database.spec().name()
@@ -201,7 +204,8 @@ public final class SiblingStatements {
                             : new StatementRefusal(
                                     StatementRefusal.NOT_SUPPORTED,
                                     "current database cannot be renamed",
-                                    "Connect to another database of the tenant, such as \"postgres\"."));
+                                    SessionRules.howToRename(caller.database())
+                                            + ", or connect to another database of the tenant, such as \"postgres\"."));
         });
     }
 

@@ -12,6 +12,7 @@ public interface TenantApi {
     enum Action {
         CREATE,
         CHANGE,
+        RENAME,
         DELETE
     }
 

@@ -205,7 +205,7 @@ class OperationRulesTest {
                                     : set(name, Map.of(DatabaseSetting.IDLE_TIMEOUT, "1h")));
                 case "rename" ->
                     OPERATIONS.rename(
-                            caller, new DatabaseOperations.Rename(target(reserved ? "masked" : name), newName));
+                            caller, new DatabaseOperations.Rename(target(reserved ? "masked" : name), newName, false));
                 case "delete", "purge" ->
                     OPERATIONS.delete(
                             caller, new DatabaseOperations.Delete(target(name), true, request.equals("purge"), false));

@@ -1,5 +1,8 @@
 package io.spg99.control.operation;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import java.util.stream.Stream;
+import static io.spg99.testrules.Texts.assertContains;
 import static io.spg99.testrules.Waits.get;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -62,7 +65,7 @@ class RenamesTest {
                 .rename(
                         caller,
                         new DatabaseOperations.Rename(
-                                new DatabaseTarget("acme", database.spec().databaseId()), name));
+                                new DatabaseTarget("acme", database.spec().databaseId()), name, false));
     }
 
     private static void assertRefused(Refused.Kind kind, String words, DatabaseRow database, String name) {
@@ -90,13 +93,55 @@ class RenamesTest {
         create("shop", "{}");
     }
 
+    private static TestApi.Answer post(String database, String name) {
+        return API.post(DBS + "/" + database + "/rename", "{\"name\":\"" + name + "\"}");
+    }
+
+    @Test
+    void givenARequestByTheId_whenItIsRepeated_thenItSucceeds_andTheLogsHaveBothNamesAndTheId() throws Exception {
+        String id = create("first", "{}").id();
+        TestApi branchKey = API.with(API.post(
+                        "/v2/keys",
+                        "{\"name\":\"ci\",\"scope\":\"branches\",\"tenant\":\"acme\",\"database\":\"first\"}")
+                .text("secret"));
+        assertEquals(403, branchKey.post(DBS + "/first/rename", "{\"name\":\"mine\"}").status());
+
+        assertEquals("second", post(id, "second").text("name"));
+        assertEquals("second", post(id, "second").text("name"));
+
+        assertEquals(404, post("first", "second").status());
+        assertEquals("second", branchKey.get("/v2/keys/current").text("database"));
+        String change = "{\"setting\":\"name\",\"from\":\"first\",\"to\":\"second\"}";
+        assertContains(API.get("/v2/audit?action=renameDatabase&database=first").body(), change, id);
+        try (Stream<JsonNode> events = API.events("0")) {
+            JsonNode event = events.filter(any -> any.path("operation").asText().equals("renameDatabase")
+                            && any.path("name").asText().equals("first"))
+                    .findFirst()
+                    .orElseThrow();
+            assertEquals(id, event.path("database_id").asText());
+            assertEquals("second", event.at("/changes/0/to").asText());
+        }
+    }
+
+    @Test
+    void givenARenameThatOnlyTheCatalogHas_whenItIsRepeated_thenItIsCompleted() {
+        String id = create("half", "{}").id();
+        get(SERVICES.catalog().databases().rename(id, "half", "whole"));
+
+        assertEquals("whole", post(id, "whole").text("name"));
+        assertEquals("whole", ACTORS.spec(id).name());
+    }
+
     @Test
     void aRefusedRenameLeavesTheName() {
         DatabaseRow blog = create("blog", "{}");
         create("wiki", "{}");
 
         assertRefused(Refused.Kind.NAME_TAKEN, "already exists", blog, "wiki");
-        assertRefused(Refused.Kind.NAME_TAKEN, "already exists", blog, "blog");
+        assertRefused(Refused.Kind.CONFLICT, "tools expect", create("postgres", "{}"), "other");
+        assertRefused(Refused.Kind.PROTECTED, "protected", create("vault", "{\"protected\":true}"), "other");
+        assertEquals(201, API.post(DBS, "{\"name\":\"moving\",\"import\":{\"source\":\"old\"}}").status());
+        assertContains(post("moving", "other").body(), "import into the database is unfinished");
         assertRefused(Refused.Kind.INVALID_NAME, "invalid", blog, "my blog");
         assertRefused(Refused.Kind.RESERVED_NAME, "reserved", blog, "spg99-agent");
 

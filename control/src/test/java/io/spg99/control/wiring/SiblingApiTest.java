@@ -1,5 +1,6 @@
 package io.spg99.control.wiring;
 
+import static io.spg99.testrules.Texts.assertContains;
 import static io.spg99.testrules.WaitLimits.HANG;
 import static io.spg99.testrules.WaitLimits.HANG_SECONDS;
 import static org.awaitility.Awaitility.await;
@@ -139,6 +140,25 @@ class SiblingApiTest {
         services.catalog().databases().remove(other).toCompletableFuture().join();
         assertTrue(removed.get(HANG_SECONDS, TimeUnit.SECONDS));
         assertTrue(awaitUnlisted(app, Duration.ZERO).join(), "a later wait reads the catalog");
+    }
+
+    @Test
+    void givenARenameBySql_thenItsRefusalNamesTheCommand_andItsAuditEntryHasBothNamesAndTheId() {
+        String id = api.post("/v2/tenants/acme/dbs", "{\"name\":\"shop\"}").text("id");
+        for (String name : List.of("app", "shop")) {
+            SiblingRequest refused = new SiblingRequest(name, app, Kind.RENAME, name, Map.of("to", "store"));
+            assertContains(
+                    answer(refused, true, false).message().orElseThrow().hint(),
+                    "'spg99 db rename acme/" + name + " NEW_NAME'");
+        }
+
+        api.send("PATCH", "/v2/tenants/acme/dbs/shop", "{\"sql_managed\":true}");
+        assertEquals("ok", state(new SiblingRequest("1", app, Kind.RENAME, "shop", Map.of("to", "store")), true, false));
+
+        assertContains(
+                api.get("/v2/audit?action=renameDatabase").body(),
+                "{\"setting\":\"name\",\"from\":\"shop\",\"to\":\"store\"}",
+                id);
     }
 
     @Test

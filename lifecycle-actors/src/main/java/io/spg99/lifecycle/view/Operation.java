@@ -18,10 +18,11 @@ import java.util.Optional;
  * @param name the name of the database or other object that it concerns
  * @param by the name of the API key
  * @param via {@code console} or {@code api}
- * @param changes the settings of a database that it changed
+ * @param changes the settings of a database that it changed, or its name
  * @param source what a branch was made from, or a database was restored to
  * @param operationId the long operation that it has begun
  * @param losses what that operation takes from the database
+ * @param databaseId the database that it has renamed
  */
 @JsonNaming(PropertyNamingStrategies.SnakeCaseStrategy.class)
 public record Operation(
@@ -35,7 +36,8 @@ public record Operation(
         @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Change> changes,
         @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<From> source,
         @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> operationId,
-        @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Loss> losses) {
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Loss> losses,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> databaseId) {
 
     public static final String KIND = "operation";
 

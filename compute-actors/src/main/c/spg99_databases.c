@@ -12,6 +12,7 @@
  *    updates.c     runs an UPDATE of a flag in pg_database as ALTER DATABASE
  *    functions.c   lets built-in functions accept a sibling's name or OID
  *    siblings.c    keeps the list of siblings for the length of a statement
+ *    clients.c     lists the clients of this database, which only the platform knows
  *    agent.c       sends a request and waits for its answer
  */
 #include "spg99_databases/databases.h"
@@ -94,6 +95,7 @@ _PG_init(void)
         return;
     define_list_parameter();
     define_roles_parameter();
+    define_clients_parameter();
     wrap_functions();
     watch_transactions();
     next_utility = ProcessUtility_hook ? ProcessUtility_hook : standard_ProcessUtility;

@@ -1169,11 +1169,25 @@ typedef WalReceiverConn *(*walrcv_connect_fn)(const char *conninfo, bool replica
                                               bool must_use_password, const char *name, char **error);
 typedef void (*walrcv_check_conninfo_fn)(const char *conninfo, bool must_use_password);
 
+typedef struct Tuplestorestate Tuplestorestate;
+
+typedef struct WalRcvExecResult
+{
+    char skipped[16];
+    Tuplestorestate *tuplestore;
+    MORE_FIELDS
+} WalRcvExecResult;
+
+typedef WalRcvExecResult *(*walrcv_exec_fn)(WalReceiverConn *connection, const char *query, int columns, const Oid *types);
+typedef void (*walrcv_disconnect_fn)(WalReceiverConn *connection);
+
 typedef struct
 {
     walrcv_connect_fn walrcv_connect;
     walrcv_check_conninfo_fn walrcv_check_conninfo;
-    char skipped[120];
+    char skipped[104];
+    walrcv_exec_fn walrcv_exec;
+    walrcv_disconnect_fn walrcv_disconnect;
 } WalReceiverFunctionsType;
 
 extern WalReceiverFunctionsType *WalReceiverFunctions;
@@ -1443,7 +1457,10 @@ extern bool RecoveryInProgress(void);
 extern uint32_t recoveryTargetTLI;
 extern XLogRecPtr GetXLogReplayRecPtr(uint32_t *timeline);
 extern XLogRecPtr pg_lsn_in_internal(const char *text, bool *invalid);
+extern TimestampTz PgStartTime;
+
 extern TimestampTz GetCurrentTimestamp(void);
+extern const char *timestamptz_to_str(TimestampTz time);
 
 /*** utils/timeout.h ***/
 
@@ -1987,8 +2004,6 @@ extern void heap_deform_tuple(HeapTuple tuple, TupleDesc descriptor, Datum *valu
 extern Datum GetAttributeByNum(HeapTupleHeader row, int16_t column, bool *is_null);
 
 /*** executor/tuptable.h, funcapi.h, nodes/execnodes.h, utils/tuplestore.h ***/
-
-typedef struct Tuplestorestate Tuplestorestate;
 typedef struct TupleTableSlot TupleTableSlot;
 typedef struct TupleTableSlotOps TupleTableSlotOps;
 
@@ -2007,6 +2022,7 @@ extern void ExecDropSingleTupleTableSlot(TupleTableSlot *row);
 extern HeapTuple ExecFetchSlotHeapTuple(TupleTableSlot *row, bool materialize, bool *should_free);
 extern bool tuplestore_gettupleslot(Tuplestorestate *rows, bool forward, bool copy, TupleTableSlot *row);
 extern void tuplestore_puttuple(Tuplestorestate *rows, HeapTuple tuple);
+extern int64_t tuplestore_tuple_count(Tuplestorestate *rows);
 extern void tuplestore_end(Tuplestorestate *rows);
 
 /*** access/skey.h, access/stratnum.h, catalog/pg_auth_members.h, catalog/pg_db_role_setting.h ***/

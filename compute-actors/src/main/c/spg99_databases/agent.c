@@ -248,8 +248,7 @@ ask_platform(Fields request)
     Outcome outcome = exchange(with_caller(request), &answer);
 
     if (outcome == NO_ANSWER)
-        give_up(strcmp(request.bytes, "list") != 0 && strcmp(request.bytes, "list_roles") != 0 &&
-                strcmp(request.bytes, "role") != 0);
+        give_up(strncmp(request.bytes, "list", strlen("list")) != 0 && strcmp(request.bytes, "role") != 0);
     if (outcome != ANSWERED)
         fail(ERRCODE_IO_ERROR, failures[outcome], outcome == NOT_SENT ? "The node's disk may be full." : MAY_COMPLETE);
     raise_message(&answer);

@@ -94,6 +94,10 @@ void require_revoked(const GrantRoleStmt *revoke);
 bool is_dumpall(void);
 void define_roles_parameter(void);
 
+/*** clients.c ***/
+
+void define_clients_parameter(void);
+
 /*** transaction.c ***/
 
 void watch_transactions(void);

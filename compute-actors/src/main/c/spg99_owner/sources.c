@@ -303,6 +303,23 @@ end_attempt(void *unused)
     subscription_connects = false;
 }
 
+/*
+ * No address or name can tell this, because a proxy may stand before the Gateway, and a recovered platform has the
+ * names of its original. Two servers do not start in the same microsecond.
+ */
+static bool
+is_this_server(WalReceiverConn *connection)
+{
+    const char *query = psprintf("SELECT WHERE pg_catalog.pg_postmaster_start_time() OPERATOR(pg_catalog.=) '%s'",
+                                 timestamptz_to_str(PgStartTime));
+    Tuplestorestate *rows = original.walrcv_exec(connection, query, 0, NULL)->tuplestore;
+    bool found = rows != NULL && tuplestore_tuple_count(rows) > 0;
+
+    if (rows != NULL)
+        tuplestore_end(rows);
+    return found;
+}
+
 static WalReceiverConn *
 checked_connect(const char *conninfo, bool replication, bool logical, bool must_use_password, const char *name,
                 char **reason)
@@ -312,6 +329,12 @@ checked_connect(const char *conninfo, bool replication, bool logical, bool must_
 
     if (allowed != NULL)
         with_cleanup(begin_attempt, &attempt, end_attempt, NULL);
+    if (attempt.connection != NULL && logical && is_this_server(attempt.connection))
+    {
+        original.walrcv_disconnect(attempt.connection);
+        *reason = pstrdup("a database cannot follow itself; name another database in the connection string");
+        return NULL;
+    }
     return attempt.connection;
 }
 

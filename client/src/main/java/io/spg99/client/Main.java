@@ -1,6 +1,5 @@
 package io.spg99.client;
 
-import io.spg99.client.command.database.RenameCommand;
 import io.spg99.client.api.Http;
 import io.spg99.client.apply.ApplyCommand;
 import io.spg99.client.apply.InventoryCommand;
@@ -20,6 +19,7 @@ import io.spg99.client.command.connect.LoginsCommand;
 import io.spg99.client.command.connect.ProgramCommands;
 import io.spg99.client.command.database.DatabaseCommands;
 import io.spg99.client.command.database.DeletionCommands;
+import io.spg99.client.command.database.RenameCommand;
 import io.spg99.client.command.database.TenantCommands;
 import io.spg99.client.command.history.BranchCommands;
 import io.spg99.client.command.history.DiffCommand;

@@ -9,7 +9,7 @@ import java.util.Optional;
  *
  * @param message   the error or the notice that the session gets
  * @param databases the tenant's databases in the order of their names, if the request asked for them
- * @param roles     rows of {@code pg_roles} as a JSON array, or as JSON whether a role has a privilege
+ * @param roles     rows of {@code pg_roles} or clients as a JSON array, or as JSON whether a role has a privilege
  */
 public record SiblingAnswer(Optional<Message> message, List<Sibling> databases, Optional<String> roles) {
 

@@ -44,7 +44,9 @@ public record SiblingRequest(String id, String caller, Kind kind, String databas
          */
         ROLE,
         /** Lists the roles of the other databases. */
-        LIST_ROLES
+        LIST_ROLES,
+        /** Lists the clients that the session's own database has at the Gateways. */
+        LIST_CLIENTS
     }
 
     /** This option names the session's role, unless that is the tenant's user. */

@@ -36,18 +36,14 @@ public record SourcePolicy(
 
     /** Who connects. {@code spg99_owner/owner.h} has the same names. */
     public enum Purpose {
-        SUBSCRIPTION(SETTING, "a database of this platform cannot be the source"),
+        SUBSCRIPTION(SETTING),
         /** {@code dblink} and {@code postgres_fdw}. */
-        FOREIGN_SERVER(
-                "spg99.compute.foreign-servers",
-                "reach a database of this platform through the Gateway, and run another server on another port");
+        FOREIGN_SERVER("spg99.compute.foreign-servers");
 
         private final String setting;
-        private final String platformAdvice;
 
-        Purpose(String setting, String platformAdvice) {
+        Purpose(String setting) {
             this.setting = setting;
-            this.platformAdvice = platformAdvice;
         }
 
         /** The setting with the addresses that the operator allows. */
@@ -144,7 +140,8 @@ public record SourcePolicy(
                     + " is not allowed; the operator can add it to the setting " + purpose.setting);
         }
         if (permitted.stream().anyMatch(platform)) {
-            throw new Refused("the port belongs to the platform itself; " + purpose.platformAdvice);
+            throw new Refused("the port belongs to the platform itself; reach a database of this platform through"
+                    + " the Gateway, and run another server on another port");
         }
         return permitted.stream().limit(MAX_ADDRESSES_PER_HOST).toList();
     }

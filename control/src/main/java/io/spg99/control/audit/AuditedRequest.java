@@ -1,6 +1,5 @@
 package io.spg99.control.audit;
 
-import io.spg99.control.operation.Renamed;
 import static java.util.concurrent.CompletableFuture.completedStage;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -18,6 +17,7 @@ import io.spg99.control.http.ApiRequest;
 import io.spg99.control.http.JsonBody;
 import io.spg99.control.http.RequestOrigin;
 import io.spg99.control.http.Route;
+import io.spg99.control.operation.Renamed;
 import io.spg99.control.rule.AuditTrail;
 import io.spg99.control.sql.runner.SqlCommands;
 import io.spg99.control.sql.runner.SqlOutcome;

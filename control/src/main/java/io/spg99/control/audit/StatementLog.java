@@ -1,14 +1,12 @@
 package io.spg99.control.audit;
 
-import java.util.LinkedHashMap;
-import java.util.Map;
-import io.spg99.control.operation.Renamed;
 import static java.util.concurrent.CompletableFuture.failedStage;
 
 import io.spg99.base.time.ClusterClock;
 import io.spg99.catalog.access.KeyScope;
 import io.spg99.catalog.record.AuditEntry;
 import io.spg99.control.http.ApiError;
+import io.spg99.control.operation.Renamed;
 import io.spg99.control.rule.Refused;
 import io.spg99.control.sibling.StatementRefusal;
 import io.spg99.control.sibling.TenantApi.Action;
@@ -17,8 +15,10 @@ import io.spg99.lifecycle.model.ApiJson;
 import io.spg99.lifecycle.model.ObjectName;
 import io.spg99.lifecycle.view.Operation;
 import java.sql.SQLException;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -33,7 +33,8 @@ public record StatementLog(AuditRecorder audit, OperationLog events) {
         return work.get()
                 .<CompletionStage<T>>handle((result, failure) -> {
                     if (failure == null) {
-                        Optional<Renamed> renamed = result instanceof Renamed done ? Optional.of(done) : Optional.empty();
+                        Optional<Renamed> renamed =
+                                result instanceof Renamed done ? Optional.of(done) : Optional.empty();
                         events.add(new Operation(
                                 ClusterClock.now(),
                                 Operation.KIND,
@@ -67,7 +68,8 @@ public record StatementLog(AuditRecorder audit, OperationLog events) {
     }
 
     private <T> CompletionStage<T> refused(Audited statement, ApiError error, StatementRefusal refusal) {
-        return audit.store(entry(statement, Optional.of(error), Optional.empty()), false).thenCompose(stored -> failedStage(refusal));
+        return audit.store(entry(statement, Optional.of(error), Optional.empty()), false)
+                .thenCompose(stored -> failedStage(refusal));
     }
 
     private static List<Operation.Change> changes(Optional<Renamed> renamed) {

@@ -235,12 +235,15 @@ public record DatabaseRoutes(
     private CompletionStage<HttpResponse> rename(ApiRequest request) {
         DatabaseOperations.Rename wanted =
                 new DatabaseOperations.Rename(request.target(), request.body().name("name"), request.flag("force"));
-        return operations.rename(request.asCaller(), wanted).thenCompose(renamed -> answer(
-                        request,
-                        StatusCodes.OK,
-                        databases.describe(renamed.databaseId()).thenCompose(answers::applied))
-                .thenApply(response ->
-                        renamed.changes().isEmpty() ? response.addAttribute(OperationLog.ROUTINE, true) : response));
+        return operations
+                .rename(request.asCaller(), wanted)
+                .thenCompose(renamed -> answer(
+                                request,
+                                StatusCodes.OK,
+                                databases.describe(renamed.databaseId()).thenCompose(answers::applied))
+                        .thenApply(response -> renamed.changes().isEmpty()
+                                ? response.addAttribute(OperationLog.ROUTINE, true)
+                                : response));
     }
 
     private CompletionStage<HttpResponse> start(ApiRequest request) {

@@ -1,11 +1,12 @@
 package io.spg99.control.operation;
 
 import static java.util.concurrent.CompletableFuture.completedStage;
-import io.spg99.control.operation.DatabaseOperations.Rename;
+
 import io.spg99.base.thread.Delay;
 import io.spg99.catalog.database.DatabaseRow;
 import io.spg99.catalog.database.DatabaseRows;
 import io.spg99.catalog.database.SiblingRows;
+import io.spg99.control.operation.DatabaseOperations.Rename;
 import io.spg99.control.rule.Caller;
 import io.spg99.control.rule.CallerRights;
 import io.spg99.control.rule.CatalogChecks;
@@ -60,7 +61,8 @@ record RenameDatabase(
                             DatabaseRow database = found.orElseThrow(() -> Refused.noDatabase(target.database()))
                                     .row();
                             DatabaseNames.require(caller, to);
-                            if (caller instanceof Caller.Key && database.spec().name().equals(to)) {
+                            if (caller instanceof Caller.Key
+                                    && database.spec().name().equals(to)) {
                                 return repeat(database, to);
                             }
                             if (taken.isPresent()) {
@@ -134,8 +136,8 @@ record RenameDatabase(
 
     private CompletionStage<Renamed> renameFrom(String id, String from, String to) {
         return rows.rename(id, from, to)
-                .thenCompose(decided ->
-                        tellActor(id, from, to).thenCombine(rows.knownToAllGateways(), (_, _) -> new Renamed(id, from, to)));
+                .thenCompose(decided -> tellActor(id, from, to)
+                        .thenCombine(rows.knownToAllGateways(), (_, _) -> new Renamed(id, from, to)));
     }
 
     private CompletionStage<AppliedChange> tellActor(String id, String from, String to) {

@@ -90,7 +90,8 @@ public final class SessionRules {
     private static void requireManaged(Entry database, DatabaseUse use) {
         if (!isManaged(database)) {
             String name = database.spec().name();
-            String allowing = "'spg99 db set %s/%s --sql-managed on'".formatted(database.spec().tenant(), name);
+            String allowing = "'spg99 db set %s/%s --sql-managed on'"
+                    .formatted(database.spec().tenant(), name);
             throw Refused.denied(
                     use.verb(),
                     "Database \"" + name + "\" was not created by SQL.",
@@ -102,7 +103,8 @@ public final class SessionRules {
 
     /** Returns the beginning of a hint. */
     public static String howToRename(Entry database) {
-        return "Run 'spg99 db rename %s/%s NEW_NAME'".formatted(database.spec().tenant(), database.spec().name());
+        return "Run 'spg99 db rename %s/%s NEW_NAME'"
+                .formatted(database.spec().tenant(), database.spec().name());
     }
 
     public static boolean isBeingDeleted(DatabaseRow database) {

@@ -16,7 +16,7 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
 
 /**
  * Tells whether the operator allows subscriptions to a host, before there is a database that could try it. The answer
- * is advice: each compute node decides for itself, and also refuses the platform's own ports.
+ * is advice: each compute node decides for itself, and also refuses the platform's internal ports.
  */
 public final class SubscriptionSourceRoutes {
 

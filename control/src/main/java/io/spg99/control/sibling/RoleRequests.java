@@ -35,7 +35,7 @@ record RoleRequests(SiblingRows siblings, SharedRoleRows rows, TenantApi api, bo
     private static final int MOST_DATABASES = 1000;
 
     /** The answer must fit into one message between nodes. */
-    private static final int MOST_BYTES = 200_000;
+    static final int MOST_BYTES = 200_000;
 
     private static final String ROLES = """
             SELECT to_json(r) FROM (

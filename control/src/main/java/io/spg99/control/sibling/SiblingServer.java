@@ -121,7 +121,8 @@ public final class SiblingServer {
     /** A list can be large, and reading it again does no harm. */
     private void onFinished(SiblingRequest request) {
         running.remove(request.id());
-        Duration kept = request.kind() == SiblingRequest.Kind.LIST ? REPLY_WITHIN.dividedBy(10) : KEEP_ANSWER;
+        boolean list = request.kind() == SiblingRequest.Kind.LIST || request.kind() == SiblingRequest.Kind.LIST_CLIENTS;
+        Duration kept = list ? REPLY_WITHIN.dividedBy(10) : KEEP_ANSWER;
         context.scheduleOnce(kept, context.getSelf(), new Forget(request.id()));
     }
 }

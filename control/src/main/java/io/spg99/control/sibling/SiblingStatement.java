@@ -59,7 +59,7 @@ record SiblingStatement(SiblingRequest request, Caller.Session caller, DatabaseO
                         operations.change(caller, check.isPresent() ? new ChangeRequest.Trial(statement) : statement));
             }
             case DISCONNECT -> done(operations.change(caller, new ChangeRequest.Disconnect(target)));
-            case LIST, OPEN, ROLE, LIST_ROLES ->
+            case LIST, OPEN, ROLE, LIST_ROLES, LIST_CLIENTS ->
                 throw new IllegalStateException("this request is no operation: kind=" + request.kind());
         };
     }

@@ -10,6 +10,7 @@ import io.spg99.compute.sibling.SiblingAnswer;
 import io.spg99.compute.sibling.SiblingAnswer.Sibling;
 import io.spg99.compute.sibling.SiblingRequest;
 import io.spg99.compute.sibling.SiblingRequest.Kind;
+import io.spg99.control.operation.DatabaseClients;
 import io.spg99.control.operation.NewDatabase;
 import io.spg99.control.rule.AuditTrail;
 import io.spg99.control.rule.Caller;
@@ -44,16 +45,23 @@ public final class SiblingStatements {
     private final SiblingRows siblings;
     private final SharedRoleRows sharedRoles;
     private final TenantRows tenants;
+    private final DatabaseClients clients;
     private final TenantApi api;
     private final boolean enabled;
     private final RoleRequests roles;
 
     /** @param enabled whether the operator lets SQL manage databases */
     public SiblingStatements(
-            SiblingRows siblings, SharedRoleRows sharedRoles, TenantRows tenants, TenantApi api, boolean enabled) {
+            SiblingRows siblings,
+            SharedRoleRows sharedRoles,
+            TenantRows tenants,
+            DatabaseClients clients,
+            TenantApi api,
+            boolean enabled) {
         this.siblings = siblings;
         this.sharedRoles = sharedRoles;
         this.tenants = tenants;
+        this.clients = clients;
         this.api = api;
         this.enabled = enabled;
         this.roles = new RoleRequests(siblings, sharedRoles, api, enabled);
@@ -148,6 +156,9 @@ public final class SiblingStatements {
         }
         if (request.kind() == Kind.LIST_ROLES) {
             return roles.listOthers(database);
+        }
+        if (request.kind() == Kind.LIST_CLIENTS) {
+            return clients.of(database.spec()).thenApply(SessionClients::answer);
         }
         Optional<String> role = request.option(SiblingRequest.AS_ROLE);
         Action action = switch (request.kind()) {

@@ -174,6 +174,7 @@ final class ApiWiring {
                 catalog.siblings(),
                 catalog.roles(),
                 catalog.tenants(),
+                gateways,
                 api,
                 config.getBoolean(SiblingStatements.SETTING));
         Supervisor.of(system)

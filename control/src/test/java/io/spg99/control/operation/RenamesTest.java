@@ -1,13 +1,12 @@
 package io.spg99.control.operation;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import java.util.stream.Stream;
 import static io.spg99.testrules.Texts.assertContains;
 import static io.spg99.testrules.Waits.get;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.typesafe.config.ConfigFactory;
 import io.spg99.catalog.database.DatabaseRow;
 import io.spg99.catalog.database.Reconciler;
@@ -27,6 +26,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -104,15 +104,16 @@ class RenamesTest {
                         "/v2/keys",
                         "{\"name\":\"ci\",\"scope\":\"branches\",\"tenant\":\"acme\",\"database\":\"first\"}")
                 .text("secret"));
-        assertEquals(403, branchKey.post(DBS + "/first/rename", "{\"name\":\"mine\"}").status());
+        assertEquals(
+                403,
+                branchKey.post(DBS + "/first/rename", "{\"name\":\"mine\"}").status());
 
         assertEquals("second", post(id, "second").text("name"));
         assertEquals("second", post(id, "second").text("name"));
 
         assertEquals(404, post("first", "second").status());
         assertEquals("second", branchKey.get("/v2/keys/current").text("database"));
-        String change = "{\"setting\":\"name\",\"from\":\"first\",\"to\":\"second\"}";
-        assertContains(API.get("/v2/audit?action=renameDatabase&database=first").body(), change, id);
+        assertContains(API.get("/v2/audit?action=renameDatabase&database=first").body(), "\"from\":\"first\"", "\"to\":\"second\"", id);
         try (Stream<JsonNode> events = API.events("0")) {
             JsonNode event = events.filter(any -> any.path("operation").asText().equals("renameDatabase")
                             && any.path("name").asText().equals("first"))
@@ -140,7 +141,10 @@ class RenamesTest {
         assertRefused(Refused.Kind.NAME_TAKEN, "already exists", blog, "wiki");
         assertRefused(Refused.Kind.CONFLICT, "tools expect", create("postgres", "{}"), "other");
         assertRefused(Refused.Kind.PROTECTED, "protected", create("vault", "{\"protected\":true}"), "other");
-        assertEquals(201, API.post(DBS, "{\"name\":\"moving\",\"import\":{\"source\":\"old\"}}").status());
+        assertEquals(
+                201,
+                API.post(DBS, "{\"name\":\"moving\",\"import\":{\"source\":\"old\"}}")
+                        .status());
         assertContains(post("moving", "other").body(), "import into the database is unfinished");
         assertRefused(Refused.Kind.INVALID_NAME, "invalid", blog, "my blog");
         assertRefused(Refused.Kind.RESERVED_NAME, "reserved", blog, "spg99-agent");

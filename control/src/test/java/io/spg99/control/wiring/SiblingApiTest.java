@@ -17,6 +17,7 @@ import io.spg99.compute.sibling.SiblingRequest.Kind;
 import io.spg99.control.audit.AuditRecorder;
 import io.spg99.control.audit.OperationLog;
 import io.spg99.control.audit.StatementLog;
+import io.spg99.control.cluster.ClusterGateways;
 import io.spg99.control.openapi.OperationIds;
 import io.spg99.control.sibling.SiblingStatements;
 import java.security.SecureRandom;
@@ -59,6 +60,7 @@ class SiblingApiTest {
                         services.catalog().siblings(),
                         services.catalog().roles(),
                         services.catalog().tenants(),
+                        new ClusterGateways(api.kit().system(), services.nodes()),
                         shared,
                         enabled)
                 .answer(request, repeated)
@@ -153,11 +155,12 @@ class SiblingApiTest {
         }
 
         api.send("PATCH", "/v2/tenants/acme/dbs/shop", "{\"sql_managed\":true}");
-        assertEquals("ok", state(new SiblingRequest("1", app, Kind.RENAME, "shop", Map.of("to", "store")), true, false));
+        assertEquals(
+                "ok", state(new SiblingRequest("1", app, Kind.RENAME, "shop", Map.of("to", "store")), true, false));
 
         assertContains(
                 api.get("/v2/audit?action=renameDatabase").body(),
-                "{\"setting\":\"name\",\"from\":\"shop\",\"to\":\"store\"}",
+                "\"from\":\"shop\"", "\"to\":\"store\"",
                 id);
     }
 

@@ -393,6 +393,40 @@ class FollowIT {
     }
 
     @Test
+    void givenTheNamesOfReleaseSix_thenTheImportIsCutOver_andTheSourceIsClean() throws Exception {
+        SourceServer source = SourceServer.shared(17);
+        String database = "former_names";
+        source.createDatabase(database, "");
+        source.execute(database, "CREATE TABLE sale (id int PRIMARY KEY)");
+        follow(source, database).good();
+        String name = leftAt(source, database).getFirst();
+        String former = name.replaceFirst("^import_", "");
+        disableSubscription();
+        source.execute(database, "ALTER PUBLICATION %s RENAME TO %s".formatted(name, former));
+        source.execute(database, "SELECT pg_create_logical_replication_slot('%s', 'pgoutput')".formatted(former));
+        await("the slot is free", () -> {
+            source.execute(
+                    database,
+                    "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots"
+                            + " WHERE NOT active AND slot_name = '%s'".formatted(name));
+            return !leftAt(source, database).contains(name);
+        });
+        executeHere("""
+                ALTER SUBSCRIPTION %1$s SET (slot_name = %2$s);
+                ALTER SUBSCRIPTION %1$s SET PUBLICATION %2$s WITH (refresh = false);
+                ALTER SUBSCRIPTION %1$s RENAME TO %2$s; ALTER SUBSCRIPTION %2$s ENABLE""".formatted(name, former));
+        source.execute(database, "INSERT INTO sale VALUES (7)");
+
+        cutover().await().good();
+
+        assertEquals(List.of(), leftAt(source, database));
+        try (Connection copy = cli.connect(NAME)) {
+            assertEquals(7, FirstColumn.number(copy, "TABLE sale"));
+            assertEquals(0, FirstColumn.number(copy, "SELECT count(oid) FROM pg_subscription"));
+        }
+    }
+
+    @Test
     void givenAFullOutput_whenAFollowAndACutoverHaveDoneTheirWork_thenTheyFail() throws Exception {
         SourceServer source = SourceServer.shared(17);
         source.createDatabase("unseen", "");

@@ -85,12 +85,11 @@ class SubscriptionIT {
     }
 
     private void refusesOtherAddresses() throws Exception {
-        String gateway = platform.dev().get("gateway_port");
         int api = URI.create(platform.dev().get("api_url")).getPort();
         long own = database.agent().number("SELECT current_setting('port')::int");
         try (ServerSocket listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             String ours = "host=127.0.0.1 port=" + listener.getLocalPort();
-            assertRefused("the platform itself", "host=localhost port=" + gateway);
+            assertRefused("the platform itself", "host=localhost port=" + api);
             assertRefused("the platform itself", "host=example hostaddr=127.0.0.1 port=" + api);
             assertRefused(
                     "the platform itself", "host=127.0.0.1,127.0.0.1 port=" + listener.getLocalPort() + "," + own);
@@ -106,7 +105,7 @@ class SubscriptionIT {
                     Statement statement = agent.createStatement()) {
                 statement.execute("UPDATE pg_subscription SET"
                         + " subconninfo = 'host=127.0.0.1,127.0.0.1 password=x port=%d,%s'"
-                                .formatted(listener.getLocalPort(), gateway));
+                                .formatted(listener.getLocalPort(), api));
             }
             database.execute("ALTER SUBSCRIPTION changed ENABLE");
             await(

@@ -51,9 +51,9 @@ final class SourcePolicies {
     static List<SourcePolicy> of(ActorSystem<?> system) {
         Config config = system.settings().config();
         SourcePolicies ports = new SourcePolicies(system, config);
-        return List.of(
-                policy(config, Purpose.SUBSCRIPTION, ports::isPlatform),
-                policy(config, Purpose.FOREIGN_SERVER, ports::isInternal));
+        return Stream.of(Purpose.values())
+                .map(purpose -> policy(config, purpose, ports::isInternal))
+                .toList();
     }
 
     private static SourcePolicy policy(Config config, Purpose purpose, Predicate<InetSocketAddress> platform) {
@@ -61,16 +61,10 @@ final class SourcePolicies {
                 purpose, AddressRanges.parse(config.getStringList(purpose.setting()))::contains, platform);
     }
 
-    /** Whether any node of this machine listens there, or another node of the platform may. */
-    private boolean isPlatform(InetSocketAddress target) {
-        int port = target.getPort();
-        return localListeners(target).findAny().isPresent()
-                || otherMembers()
-                        .anyMatch(other ->
-                                (port == gatewayPort || mayListen(other, port)) && mayBeAt(other, target.getAddress()));
-    }
-
-    /** Like {@link #isPlatform}, but without the Gateways, and without another platform on this machine. */
+    /**
+     * Whether a node of this platform listens there, or may. A Gateway is not internal, because it checks the password
+     * and the address of each client.
+     */
     private boolean isInternal(InetSocketAddress target) {
         return members().noneMatch(member -> isGateway(member, target))
                 && (localListeners(target).anyMatch(this::isMember)

@@ -50,8 +50,9 @@ public final class RenameCommand {
     private static DatabaseName newName(DatabaseName old, String typed) {
         DatabaseName wanted = typed.contains("/") ? DatabaseName.parse(typed) : new DatabaseName(old.tenant(), typed);
         if (!wanted.tenant().equals(old.tenant())) {
-            throw Failure.wrongCall("a rename keeps the tenant: 'spg99 db import %s --from DSN --follow' moves a database"
-                    .formatted(wanted));
+            throw Failure.wrongCall(
+                    "a rename keeps the tenant: 'spg99 db import %s --from DSN --follow' moves a database"
+                            .formatted(wanted));
         }
         return wanted;
     }

@@ -9,6 +9,7 @@ import io.spg99.client.io.Failure;
 import io.spg99.client.io.Json;
 import io.spg99.client.io.Progress;
 import io.spg99.client.io.StatusLine;
+import io.spg99.client.option.SettingOptions;
 import io.spg99.client.postgres.Endpoint;
 import io.spg99.client.postgres.TransferFailure;
 import io.spg99.client.transfer.Import;
@@ -85,8 +86,11 @@ public final class FollowCommands {
         return new Following(new ImportApi(call), source, call.environment(), progress);
     }
 
-    /** Returns why the operator does not allow the source's address. */
+    /** Returns why the new database may not connect to the source. */
     private static Optional<String> refusal(Call call, Endpoint source) {
+        if (SettingOptions.read(call).text("outgoing_connections").equals("false")) {
+            return Optional.of("--outgoing-connections is off; leave that out, and set it after the cutover");
+        }
         String host = source.parameters().getOrDefault("hostaddr", source.host());
         Json verdict = call.api().get(Api.query("/v2/subscription-source", "host", host));
         return verdict.isNull("reason") ? Optional.empty() : Optional.of(verdict.text("reason"));

@@ -34,24 +34,34 @@ final class FollowCheck {
     /** The temporary slot and the lasting one exist together for a moment. */
     private static final int SLOTS_NEEDED = 2;
 
+    /** The limit of {@code spg99_slots}. */
+    private static final int SLOTS_OF_SPG99 = 16;
+
     private final Connection connection;
+    private final SourceKind kind;
     private final Endpoint source;
     private final ImportOptions options;
     private final List<ImportFinding> findings = new ArrayList<>();
 
-    private FollowCheck(Connection connection, Endpoint source, ImportOptions options) {
+    private FollowCheck(Connection connection, Endpoint source, ImportOptions options) throws SQLException {
         this.connection = connection;
+        this.kind = SourceKind.of(connection);
         this.source = source;
         this.options = options;
     }
 
-    /** @param refusal why the platform's operator does not allow the source's address */
+    /** @param refusal why the new database may not connect to the source */
     static List<ImportFinding> run(Endpoint source, ImportOptions options, Optional<String> refusal) {
         try (Connection connection = source.connect()) {
             FollowCheck check = new FollowCheck(connection, source, options);
             refusal.ifPresent(reason -> check.block("address", "The platform cannot follow it: " + reason + ".", ""));
             check.login();
-            check.server();
+            if (check.kind == SourceKind.SPG99) {
+                check.platform();
+            } else {
+                check.server();
+            }
+            check.forgottenSlots();
             check.privileges();
             check.identities();
             check.notCarried();
@@ -82,7 +92,7 @@ final class FollowCheck {
                     "Give the role a password, and let the source's pg_hba.conf ask for it.");
         }
         boolean verifies = given.getOrDefault("sslmode", "").startsWith("verify") || given.containsKey("sslrootcert");
-        if ((verifies && !"system".equals(given.get("sslrootcert")))
+        if ((verifies && !"system".equals(given.get("sslrootcert")) && !canBindChannel())
                 || given.containsKey("sslcert")
                 || given.containsKey("sslkey")) {
             block(
@@ -92,8 +102,61 @@ final class FollowCheck {
         }
     }
 
+    /**
+     * {@code spg99 dsn} names the file of its CA. Channel binding also proves that no other server stands between, and
+     * the platform's passwords are too long to be guessed from a login that such a server has seen.
+     */
+    private boolean canBindChannel() {
+        if (kind != SourceKind.SPG99 || !"require".equals(source.parameters().get("sslmode"))) {
+            return false;
+        }
+        try (Connection _ = source.with("channel_binding", "require").connect(Map.of())) {
+            return true;
+        } catch (SQLException | TransferFailure _) {
+            return false;
+        }
+    }
+
+    private String walLevel() throws SQLException {
+        return SmallQueries.text(connection, "SELECT current_setting('wal_level')");
+    }
+
+    private void platform() throws SQLException {
+        if (!kind.listsClients(connection)) {
+            block(
+                    "version",
+                    "The source is on SPG99 0.6.0 or older, which cannot show its pooled clients to a cutover.",
+                    "Upgrade that platform, or import without --follow.");
+        }
+        if (walLevel().equals("logical")) {
+            replicationLogin("Use the owner's connection string, as 'spg99 dsn' prints it without options.");
+        } else {
+            block(
+                    "wal_level",
+                    "The source has logical replication off.",
+                    "Run 'spg99 db set TENANT/%s --logical-replication on --wait' on its platform."
+                            .formatted(SmallQueries.text(connection, "SELECT current_database()")));
+        }
+        String slots = "SELECT count(*) FROM pg_replication_slots WHERE database = current_database()";
+        if (SmallQueries.number(connection, slots) >= SLOTS_OF_SPG99) {
+            block("slot", "The source has no free replication slot.", "Drop a slot that nothing reads.");
+        }
+        if (!source.role().equals(source.user())) {
+            findings.add(new ImportFinding(
+                    WARNING,
+                    "access",
+                    "The login is temporary, and following stops when it ends.",
+                    "Use the connection string that 'spg99 dsn' prints for a lasting key."));
+        }
+        findings.add(new ImportFinding(
+                NOTE,
+                "follow",
+                "The source's history, restore points, labels and settings of 'spg99 db set' do not move.",
+                "If it has allowed addresses, they must include the compute nodes of this platform."));
+    }
+
     private void server() throws SQLException {
-        String level = SmallQueries.text(connection, "SELECT current_setting('wal_level')");
+        String level = walLevel();
         if (!level.equals("logical")) {
             block(
                     "wal_level",
@@ -110,11 +173,17 @@ final class FollowCheck {
                     "The source has fewer than %d free replication slots.".formatted(SLOTS_NEEDED),
                     "Raise max_replication_slots, or drop slots that nothing reads.");
         }
+        replicationLogin("The role needs REPLICATION (on RDS, rds_replication), and max_wal_senders must have room.");
+    }
+
+    private void forgottenSlots() throws SQLException {
         findings.addAll(ImportFinding.about(
                 SmallQueries.strings(
                         connection,
-                        "SELECT slot_name FROM pg_replication_slots WHERE starts_with(slot_name, ?) AND NOT active",
-                        SourceObjects.PREFIX),
+                        "SELECT slot_name FROM pg_replication_slots WHERE NOT active"
+                                + " AND (starts_with(slot_name, ?) OR starts_with(slot_name, ?))",
+                        SourceObjects.PREFIX,
+                        SourceObjects.FORMER_PREFIX),
                 WARNING,
                 "slot",
                 "These slots of earlier imports are not in use, and keep WAL at the source",
@@ -122,15 +191,15 @@ final class FollowCheck {
     }
 
     /** Providers grant replication in ways of their own, so only a login can tell. */
-    private void privileges() throws SQLException {
+    private void replicationLogin(String advice) throws SQLException {
         try {
             StartingPoint.connect(source).close();
         } catch (TransferFailure e) {
-            block(
-                    "privilege",
-                    "The source refuses a replication connection: " + e.getMessage() + ".",
-                    "The role needs REPLICATION (on RDS, rds_replication), and max_wal_senders must have room.");
+            block("privilege", "The source refuses a replication connection: " + e.getMessage() + ".", advice);
         }
+    }
+
+    private void privileges() throws SQLException {
         if (SmallQueries.number(connection, "SELECT has_database_privilege(current_database(), 'CREATE')::int") == 0) {
             block("privilege", "The role may not create a publication.", "Grant it CREATE on the source's database.");
         }
@@ -193,13 +262,13 @@ final class FollowCheck {
         }
     }
 
-    private void about(String condition, ImportFinding.Severity severity, String kind, String message, String advice)
+    private void about(String condition, ImportFinding.Severity severity, String subject, String message, String advice)
             throws SQLException {
         findings.addAll(
-                ImportFinding.about(relations(connection, options, condition), severity, kind, message, advice));
+                ImportFinding.about(relations(connection, options, condition), severity, subject, message, advice));
     }
 
-    private void block(String kind, String message, String advice) {
-        findings.add(new ImportFinding(BLOCKER, kind, message, advice));
+    private void block(String subject, String message, String advice) {
+        findings.add(new ImportFinding(BLOCKER, subject, message, advice));
     }
 }

@@ -106,7 +106,8 @@ public final class Following {
             Endpoint source = given.orElse(stored);
             ImportNotes notes = subscription.notes();
             subscription.resume(notes);
-            try (SourceLink link = new SourceLink(platform.name(), source, objects, notes, environment, progress)) {
+            try (SourceLink link =
+                    new SourceLink(platform.name(), source, subscription.objects(), notes, environment, progress)) {
                 // This password has just worked. The address stays, because the platform may need another than this
                 // machine.
                 if (source.user().equals(stored.user())
@@ -143,7 +144,7 @@ public final class Following {
             target.fail("the import was given up");
             try (Subscription subscription = new Subscription(target.endpoint(), objects)) {
                 (given.isPresent() ? given : subscription.source())
-                        .flatMap(source -> new ReadOnlySource(source, objects).tryToUndo())
+                        .flatMap(source -> new ReadOnlySource(source, subscription.objects()).tryToUndo())
                         .ifPresent(progress::say);
                 return cleanIfKnown(subscription);
             } catch (SQLException | TransferFailure e) {
@@ -159,13 +160,13 @@ public final class Following {
             return clean(subscription, source.get());
         }
         subscription.drop();
-        return Optional.of(objects.howToRemove("the source"));
+        return Optional.of(subscription.objects().howToRemove("the source"));
     }
 
     /** The subscription goes last, because a repeated command learns the source from it. */
     private Optional<String> clean(Subscription subscription, Endpoint source) throws SQLException {
         subscription.disable();
-        Optional<String> remains = objects.remove(source);
+        Optional<String> remains = subscription.objects().remove(source);
         subscription.drop();
         return remains;
     }

@@ -33,8 +33,9 @@ public final class LiveSource implements TransferSource {
     private final Endpoint endpoint;
     private final ImportOptions options;
     private final List<ImportFinding> findings;
+    private boolean copying;
 
-    /** @param refusal why the platform's operator does not allow the server's address */
+    /** @param refusal why the new database may not connect to the server */
     public LiveSource(ServerSource server, ImportOptions options, Optional<String> refusal) {
         this.server = server;
         this.endpoint = server.endpoint();
@@ -68,23 +69,39 @@ public final class LiveSource implements TransferSource {
         return server.copyInto(target, progress);
     }
 
-    /** Creates the database, copies the source into it, and returns when it follows. A failure cleans the source. */
+    /**
+     * Creates the database, copies the source into it, and returns when it follows. A failure cleans the source, and
+     * one before the copy also deletes the empty database.
+     */
     public Import.Result begin(ImportPlatform platform, Progress progress) {
         Import.requirePossible(this, platform, progress);
         Optional<SourceObjects> replaced = platform.find().map(database -> SourceObjects.of(database.id()));
         try (TransferTarget target = TransferTarget.create(platform, description(), locale(), version(), progress)) {
             SourceObjects objects = SourceObjects.of(target.id());
             try {
-                probe(target, objects);
                 replaced.flatMap(earlier -> earlier.remove(endpoint)).ifPresent(progress::say);
+                probe(target, objects);
                 return copyOrClean(target, objects, progress);
             } catch (RuntimeException e) {
                 target.fail(String.valueOf(e.getMessage()));
+                if (!copying && tryToDelete(platform)) {
+                    throw e;
+                }
                 progress.say(("The import has failed, so %1$s stays closed to applications. Run the command again to"
                                 + " start over, or remove the database with 'spg99 db delete %1$s'.")
                         .formatted(target.name()));
                 throw e;
             }
+        }
+    }
+
+    private static boolean tryToDelete(ImportPlatform platform) {
+        try {
+            platform.delete();
+            return true;
+        } catch (RuntimeException _) {
+            // The key may lack can_delete. The import's own failure is the one to report.
+            return false;
         }
     }
 
@@ -120,17 +137,20 @@ public final class LiveSource implements TransferSource {
         ClientPrograms programs = server.programs();
         SourceSchema schema = SourceSchema.of(programs, endpoint, options);
         SourceBaseline baseline;
+        SourceKind kind;
         try (Connection source = endpoint.connect()) {
+            kind = SourceKind.of(source);
             List<String> tables = FollowCheck.relations(source, options, FollowCheck.PUBLISHED);
             progress.step("Creating the publication").during(() -> objects.publish(source, tables));
             baseline = new SourceBaseline(
                     programs.major(), server.rolesAndSettings().hashes(), SourceBaseline.storageOf(source, objects));
         }
-        try (StartingPoint start = new StartingPoint(endpoint, objects)) {
+        try (StartingPoint start = new StartingPoint(endpoint, objects, kind)) {
             progress.step("Waiting for the source's open transactions")
                     .during(() -> server.useSnapshot(start.create()));
             server.prepare(progress);
             start.releaseSnapshot();
+            copying = true;
             Import.Result result = Import.copy(this, target, options, progress);
             try (Connection source = endpoint.connect();
                     Subscription subscription = new Subscription(target.endpoint(), objects)) {

@@ -48,18 +48,6 @@ final class QuietSource {
             UNION ALL
             SELECT 'prepared transaction ' || gid FROM pg_prepared_xacts WHERE database = current_database()""";
 
-    /**
-     * A session that is older than the setting stays writable. Only a privileged role sees the type of another's
-     * session, so senders of WAL and the scheduler of pg_cron are also recognized without it.
-     */
-    private static final String CLIENTS = """
-            SELECT format('%s (process %s%s)', usename, pid, ', ' || nullif(application_name, '')) FROM pg_stat_activity
-            WHERE datname = current_database() AND usesysid IS NOT NULL AND pid <> pg_backend_pid()
-                AND coalesce(backend_type ~ '^(client backend|logical replication .*|pg_cron)$', true)
-                AND pid NOT IN (SELECT pid FROM pg_stat_replication)
-                AND application_name NOT IN ('spg99 import', 'pg_cron scheduler') AND usename::text <> ALL (?)
-            ORDER BY pid""";
-
     /** What was read while the source was quiet. */
     record State(SourceSequences sequences, RolesAndSettings rolesAndSettings) {}
 
@@ -179,7 +167,7 @@ final class QuietSource {
     }
 
     private List<String> clients() throws SQLException {
-        return SmallQueries.strings(source, CLIENTS, ignoredRoles);
+        return link.clients(ignoredRoles);
     }
 
     /** Clients are listed first, so the commits of one that leaves meanwhile are before the mark. */

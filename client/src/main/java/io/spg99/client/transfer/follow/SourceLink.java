@@ -105,6 +105,10 @@ final class SourceLink implements AutoCloseable {
         return new ReadOnlySource(endpoint, objects);
     }
 
+    List<String> clients(List<String> ignoredRoles) throws SQLException {
+        return SourceKind.of(source).clients(source, objects, ignoredRoles);
+    }
+
     Slot slot() throws SQLException {
         List<Slot> found = SmallQueries.list(
                 source, SLOT, row -> new Slot(row.getLong(1), row.getLong(2), row.getInt(3)), objects.name());

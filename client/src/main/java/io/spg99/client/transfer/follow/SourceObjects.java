@@ -19,7 +19,10 @@ import java.util.stream.Collectors;
  */
 public record SourceObjects(String name) {
 
-    static final String PREFIX = "spg99_";
+    /** A source that is a database of SPG99 refuses a slot with the former prefix, which release 0.6.0 has used. */
+    static final String PREFIX = "import_spg99_";
+
+    static final String FORMER_PREFIX = "spg99_";
 
     private static final String IN_USE = "55006";
     private static final Duration RELEASE_LIMIT = Duration.ofSeconds(20);
@@ -27,6 +30,11 @@ public record SourceObjects(String name) {
 
     public static SourceObjects of(String databaseId) {
         return new SourceObjects(PREFIX + databaseId.toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9]", "_"));
+    }
+
+    /** Returns this name and that of 0.6.0, because only the subscription tells which one an import has. */
+    List<String> possibleNames() {
+        return name.startsWith(PREFIX) ? List.of(name, FORMER_PREFIX + name.substring(PREFIX.length())) : List.of(name);
     }
 
     /** Names each table, because only a superuser can publish all of them. */
@@ -40,7 +48,7 @@ public record SourceObjects(String name) {
         try (Connection connection = source.connect()) {
             dropSlot(connection);
             SmallQueries.execute(connection, "SET lock_timeout = " + RELEASE_LIMIT.toMillis());
-            SmallQueries.execute(connection, "DROP PUBLICATION IF EXISTS " + name);
+            SmallQueries.execute(connection, "DROP PUBLICATION IF EXISTS " + String.join(", ", possibleNames()));
             return Optional.empty();
         } catch (SQLException e) {
             return Optional.of("The source refused the cleanup: %s. %s"
@@ -52,18 +60,19 @@ public record SourceObjects(String name) {
 
     /** The slot's sender may not have noticed yet that its subscriber is gone. */
     private void dropSlot(Connection connection) throws SQLException {
-        String ofSlot = "SELECT %s FROM pg_replication_slots WHERE slot_name = ?";
+        String ofSlot = "SELECT %s FROM pg_replication_slots WHERE slot_name::text = ANY (?)";
         long end = System.nanoTime() + RELEASE_LIMIT.toNanos();
         while (true) {
             try {
-                SmallQueries.strings(connection, ofSlot.formatted("pg_drop_replication_slot(slot_name)"), name);
+                SmallQueries.strings(
+                        connection, ofSlot.formatted("pg_drop_replication_slot(slot_name)"), possibleNames());
                 return;
             } catch (SQLException e) {
                 if (!IN_USE.equals(e.getSQLState()) || System.nanoTime() - end > 0) {
                     throw e;
                 }
             }
-            SmallQueries.strings(connection, ofSlot.formatted("pg_terminate_backend(active_pid)"), name);
+            SmallQueries.strings(connection, ofSlot.formatted("pg_terminate_backend(active_pid)"), possibleNames());
             LockSupport.parkNanos(PAUSE.toNanos());
         }
     }
@@ -71,7 +80,7 @@ public record SourceObjects(String name) {
     public String howToRemove(String source) {
         return ("The replication slot and the publication %1$s may remain at %2$s, and a slot keeps WAL until the disk"
                         + " is full. Remove them there with: SELECT pg_drop_replication_slot(slot_name) FROM"
-                        + " pg_replication_slots WHERE slot_name = '%1$s'; DROP PUBLICATION IF EXISTS %1$s;")
-                .formatted(name, source);
+                        + " pg_replication_slots WHERE slot_name IN ('%3$s'); DROP PUBLICATION IF EXISTS %4$s;")
+                .formatted(name, source, String.join("', '", possibleNames()), String.join(", ", possibleNames()));
     }
 }

@@ -15,6 +15,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The moment at which the copy ends and the stream of changes begins: a replication slot with its snapshot. The slot is
  * temporary until the copy has succeeded, so a command that is killed leaves no slot that would fill the source's disk.
+ *
+ * <p>A source of SPG99 gets the lasting slot at once. It may sleep or change its size during the copy, which would end a
+ * temporary slot, and it drops a forgotten slot by itself.
  */
 final class StartingPoint implements AutoCloseable {
 
@@ -23,9 +26,11 @@ final class StartingPoint implements AutoCloseable {
 
     private final Connection connection;
     private final String name;
+    private final boolean temporary;
     private @Nullable BackgroundWork<Boolean> pings;
 
-    StartingPoint(Endpoint source, SourceObjects objects) {
+    StartingPoint(Endpoint source, SourceObjects objects, SourceKind kind) {
+        this.temporary = kind == SourceKind.POSTGRESQL;
         this.connection = connect(source);
         this.name = objects.name();
     }
@@ -44,8 +49,8 @@ final class StartingPoint implements AutoCloseable {
                         + " ('idle_in_transaction_session_timeout', 'idle_session_timeout', 'transaction_timeout',"
                         + " 'statement_timeout', 'lock_timeout')");
         try (Statement statement = connection.createStatement();
-                ResultSet row = statement.executeQuery(
-                        "CREATE_REPLICATION_SLOT " + temporaryName() + " TEMPORARY LOGICAL pgoutput EXPORT_SNAPSHOT")) {
+                ResultSet row = statement.executeQuery("CREATE_REPLICATION_SLOT %s%s LOGICAL pgoutput EXPORT_SNAPSHOT"
+                        .formatted(firstName(), temporary ? " TEMPORARY" : ""))) {
             row.next();
             return row.getString("snapshot_name");
         }
@@ -53,6 +58,10 @@ final class StartingPoint implements AutoCloseable {
 
     /** The next command on the connection ends the snapshot. */
     void releaseSnapshot() {
+        if (!temporary) {
+            SmallQueries.abort(connection);
+            return;
+        }
         pings = new BackgroundWork<>("cannot keep the replication slot", () -> {
             while (!connection.isClosed()) {
                 SmallQueries.execute(connection, "SELECT 1");
@@ -64,18 +73,19 @@ final class StartingPoint implements AutoCloseable {
 
     /** Creates the lasting slot at the same position. */
     void keep(Connection source) throws SQLException {
-        if (SmallQueries.strings(
-                        source, "SELECT slot_name FROM pg_replication_slots WHERE slot_name = ?", temporaryName())
+        if (SmallQueries.strings(source, "SELECT slot_name FROM pg_replication_slots WHERE slot_name = ?", firstName())
                 .isEmpty()) {
-            throw new TransferFailure("the source has restarted or ended the import's connection during the copy, so"
+            throw new TransferFailure("the source has dropped the import's slot during the copy, as after a restart, so"
                     + " the changes since its beginning are no longer available");
         }
-        SmallQueries.strings(
-                source, "SELECT pg_copy_logical_replication_slot(?::name, ?::name, false)", temporaryName(), name);
+        if (temporary) {
+            SmallQueries.strings(
+                    source, "SELECT pg_copy_logical_replication_slot(?::name, ?::name, false)", firstName(), name);
+        }
     }
 
-    private String temporaryName() {
-        return name + "_copy";
+    private String firstName() {
+        return temporary ? name + "_copy" : name;
     }
 
     @Override

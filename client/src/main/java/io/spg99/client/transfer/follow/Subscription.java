@@ -41,9 +41,21 @@ final class Subscription implements AutoCloseable {
     private final Connection connection;
     private final String name;
 
-    Subscription(Endpoint target, SourceObjects objects) {
+    Subscription(Endpoint target, SourceObjects objects) throws SQLException {
         this.connection = target.connect();
-        this.name = objects.name();
+        try {
+            String existing = "SELECT subname FROM pg_subscription WHERE subname::text = ANY (?)";
+            this.name = SmallQueries.strings(connection, existing, objects.possibleNames()).stream()
+                    .findFirst()
+                    .orElse(objects.name());
+        } catch (SQLException e) {
+            SmallQueries.abort(connection);
+            throw e;
+        }
+    }
+
+    SourceObjects objects() {
+        return new SourceObjects(name);
     }
 
     /** Returns a session in the database that follows. */
@@ -94,6 +106,9 @@ final class Subscription implements AutoCloseable {
         parameters.remove("sslrootcert");
         if ("system".equals(source.parameters().get("sslrootcert"))) {
             parameters.put("sslrootcert", "system");
+        } else if (source.parameters().containsKey("sslrootcert")) {
+            // The platform lacks that file. The source proves instead that it knows the password; see FollowCheck.
+            parameters.put("channel_binding", "require");
         }
         return new Endpoint(parameters).conninfo() + " password="
                 + Quoting.conninfo(source.password().orElse(""));

@@ -1,12 +1,12 @@
 package io.spg99.control.operation;
 
 import static io.spg99.testrules.Texts.assertContains;
+import static io.spg99.testrules.Waits.await;
 import static io.spg99.testrules.Waits.get;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import com.typesafe.config.ConfigFactory;
 import io.spg99.catalog.database.DatabaseRow;
 import io.spg99.catalog.database.Reconciler;
@@ -26,7 +26,6 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -98,7 +97,7 @@ class RenamesTest {
     }
 
     @Test
-    void givenARequestByTheId_whenItIsRepeated_thenItSucceeds_andTheLogsHaveBothNamesAndTheId() throws Exception {
+    void givenARequestByTheId_whenItIsRepeated_thenItSucceeds_andTheLogsHaveBothNamesAndTheId() {
         String id = create("first", "{}").id();
         TestApi branchKey = API.with(API.post(
                         "/v2/keys",
@@ -113,15 +112,17 @@ class RenamesTest {
 
         assertEquals(404, post("first", "second").status());
         assertEquals("second", branchKey.get("/v2/keys/current").text("database"));
-        assertContains(API.get("/v2/audit?action=renameDatabase&database=first").body(), "\"from\":\"first\"", "\"to\":\"second\"", id);
-        try (Stream<JsonNode> events = API.events("0")) {
-            JsonNode event = events.filter(any -> any.path("operation").asText().equals("renameDatabase")
-                            && any.path("name").asText().equals("first"))
-                    .findFirst()
-                    .orElseThrow();
-            assertEquals(id, event.path("database_id").asText());
-            assertEquals("second", event.at("/changes/0/to").asText());
-        }
+        assertContains(
+                API.get("/v2/audit?action=renameDatabase&database=first").body(),
+                "\"from\":\"first\"",
+                "\"to\":\"second\"",
+                id);
+        await(
+                "the event has both names and the ID",
+                () -> API.get("/v2/activity?kind=operation&limit=500").json().findParents("operation").stream()
+                        .anyMatch(event -> event.path("database_id").asText().equals(id)
+                                && event.at("/changes/0/from").asText().equals("first")
+                                && event.at("/changes/0/to").asText().equals("second")));
     }
 
     @Test

@@ -158,10 +158,7 @@ class SiblingApiTest {
         assertEquals(
                 "ok", state(new SiblingRequest("1", app, Kind.RENAME, "shop", Map.of("to", "store")), true, false));
 
-        assertContains(
-                api.get("/v2/audit?action=renameDatabase").body(),
-                "\"from\":\"shop\"", "\"to\":\"store\"",
-                id);
+        assertContains(api.get("/v2/audit?action=renameDatabase").body(), "\"from\":\"shop\"", "\"to\":\"store\"", id);
     }
 
     @Test

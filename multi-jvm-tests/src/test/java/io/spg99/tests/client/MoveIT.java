@@ -89,7 +89,7 @@ class MoveIT {
             assertContains(checked.out(), "blocker", "--logical-replication on");
             there.run("db", "set", SOURCE, "--logical-replication", "on", "--wait")
                     .good();
-            follow(dsn, "--check").good();
+            assertContains(follow(dsn, "--check").good().out(), "without a password", "do not move");
 
             ledger.start(2);
             followDespiteAStopDuringTheCopy(dsn, there);

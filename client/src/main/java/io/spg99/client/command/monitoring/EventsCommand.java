@@ -91,17 +91,7 @@ public final class EventsCommand {
     }
 
     private static boolean isAbout(Json event, String name) {
-        return event.at(name.contains("/") ? "tenant/name" : "tenant").text().equals(name)
-                || newName(event)
-                        .filter(renamed -> name.equals(event.text("tenant") + "/" + renamed))
-                        .isPresent();
-    }
-
-    private static Optional<String> newName(Json event) {
-        return event.items("changes").stream()
-                .filter(change -> change.text("setting").equals("name"))
-                .map(change -> change.text("to"))
-                .findFirst();
+        return event.at(name.contains("/") ? "tenant/name" : "tenant").text().equals(name);
     }
 
     /**
@@ -148,11 +138,7 @@ public final class EventsCommand {
     /** Describes a state change, an operation, or what has become of a job. */
     private static String what(Json event) {
         if (event.has("operation")) {
-            return "%s by %s%s"
-                    .formatted(
-                            event.text("operation"),
-                            event.text("by"),
-                            newName(event).map("  (to %s)"::formatted).orElse(""));
+            return "%s by %s".formatted(event.text("operation"), event.text("by"));
         }
         String reason = event.text("reason");
         String change = event.text("kind").equals("job")

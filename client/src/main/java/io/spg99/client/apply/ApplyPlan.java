@@ -48,6 +48,7 @@ record ApplyPlan(List<PlannedChange> changes, List<String> keptBranches) {
         for (DesiredState.Tenant tenant : wanted.tenants()) {
             difference(tenant, tenants.remove(tenant.name())).ifPresent(changes::add);
             Map<String, Json> databases = present.getOrDefault(tenant.name(), new LinkedHashMap<>());
+            changes.addAll(PlannedRenames.plan(tenant, databases));
             requireParents(tenant, databases);
             Set<String> templateIds = templates.stream()
                     .filter(name -> name.tenant().equals(tenant.name()))
@@ -154,7 +155,7 @@ record ApplyPlan(List<PlannedChange> changes, List<String> keptBranches) {
         Map<String, Json> settings = new LinkedHashMap<>(database.settings());
         settings.replaceAll(
                 (field, value) -> value.equals(SettingValues.RESET) ? defaults.getOrDefault(field, value) : value);
-        return new DesiredState.Database(database.name(), database.parent(), settings);
+        return new DesiredState.Database(database.name(), database.parent(), database.formerName(), settings);
     }
 
     private static PlannedChange tenantDeletion(Api api, Json tenant) {
@@ -169,7 +170,9 @@ record ApplyPlan(List<PlannedChange> changes, List<String> keptBranches) {
 
     private static Optional<PlannedChange> difference(
             String tenant, DesiredState.Database wanted, @Nullable Json found) {
-        String name = tenant + "/" + wanted.name();
+        // The checks before the first change must find a database that is about to be renamed.
+        boolean renamed = found != null && !found.text("name").equals(wanted.name());
+        String name = tenant + "/" + (found == null ? wanted.name() : found.text("name"));
         String list = Api.path("v2", "tenants", tenant, "dbs");
         if (found != null) {
             requireNotDeleting(name, found);
@@ -188,7 +191,7 @@ record ApplyPlan(List<PlannedChange> changes, List<String> keptBranches) {
             }
             SettingsChange settings = SettingsChange.of(found, wanted.settings());
             PostgresOptions.requireSame(found, settings.body());
-            String path = list + Api.path(wanted.name());
+            String path = renamed ? DatabaseName.pathById(found) : list + Api.path(wanted.name());
             return Optional.of(settings.differences())
                     .filter(details -> !details.isEmpty())
                     .map(details -> new PlannedChange(Kind.CHANGE_DATABASE, name, details, path, settings.body()));

@@ -44,6 +44,9 @@ final class ApplyPreflight {
         changes.stream()
                 .filter(change -> change.kind() == Kind.DELETE_DATABASE)
                 .forEach(change -> checkUnused(api, change));
+        changes.stream()
+                .filter(change -> change.kind() == Kind.RENAME_DATABASE)
+                .forEach(change -> checkRename(api, key, change));
     }
 
     private static void checkRights(Api api, Json key, PlannedChange change) {
@@ -60,6 +63,19 @@ final class ApplyPreflight {
             if (change.body().has(setting.field())) {
                 checkSetting(api, key, change, setting);
             }
+        }
+    }
+
+    private static void checkRename(Api api, Json key, PlannedChange change) {
+        require(api, key, change, "can_create_db");
+        Json database = api.get(change.path().replaceFirst("/rename$", ""));
+        if (database.isTrue("protected")) {
+            throw Failure.failed("the database is protected: turn that off first")
+                    .about(change.title());
+        }
+        if (database.number("active_connections") > 0) {
+            throw Failure.failed("the database has clients: close them, or use 'spg99 db rename --force'")
+                    .about(change.title());
         }
     }
 

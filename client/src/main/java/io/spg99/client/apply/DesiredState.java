@@ -68,7 +68,7 @@ public record DesiredState(List<Tenant> tenants, Optional<List<DesiredGrant>> gr
      * @param parent present for a branch
      * @param settings those that the file names, as the API takes them
      */
-    record Database(String name, Optional<String> parent, Map<String, Json> settings) {}
+    record Database(String name, Optional<String> parent, Optional<String> formerName, Map<String, Json> settings) {}
 
     /** A mapping or a name in the file, and where it is. */
     record Entry(String name, Node content, int line) {}
@@ -132,10 +132,13 @@ public record DesiredState(List<Tenant> tenants, Optional<List<DesiredGrant>> gr
                             database.line(),
                             "'%s' is reserved for the platform: choose another".formatted(database.name()));
                 }
-                Map<String, Node> own =
-                        fields(database.content(), DatabaseSetting.fieldsAnd("name", FROM, PostgresOptions.VERSION));
-                Optional<String> parent = Optional.ofNullable(own.get(FROM)).map(node -> parent(tenant, node));
-                found.add(new Database(database.name(), parent, settings(own)));
+                Map<String, Node> own = fields(
+                        database.content(),
+                        DatabaseSetting.fieldsAnd("name", FROM, PlannedRenames.FIELD, PostgresOptions.VERSION));
+                Optional<String> parent = Optional.ofNullable(own.get(FROM)).map(node -> sibling(tenant, FROM, node));
+                Optional<String> former = Optional.ofNullable(own.get(PlannedRenames.FIELD))
+                        .map(node -> sibling(tenant, PlannedRenames.FIELD, node));
+                found.add(new Database(database.name(), parent, former, settings(own)));
             }
         }
         return parentsFirst(tenant, found);
@@ -145,11 +148,11 @@ public record DesiredState(List<Tenant> tenants, Optional<List<DesiredGrant>> gr
      * A missing value is refused, because a value that a template has left empty must not give a customer an empty
      * database.
      */
-    private static String parent(Entry tenant, Node node) {
+    private static String sibling(Entry tenant, String field, Node node) {
         String name = isNothing(node) ? "" : text(node);
         String local = name.startsWith(tenant.name() + "/") ? name.substring(name.indexOf('/') + 1) : name;
         if (!NAME.matcher(local).matches()) {
-            throw wrong(line(node), "from must name a database of the tenant '%s'".formatted(tenant.name()));
+            throw wrong(line(node), "%s must name a database of the tenant '%s'".formatted(field, tenant.name()));
         }
         return local;
     }

@@ -15,6 +15,7 @@ record PlannedChange(Kind kind, String name, String details, String path, Json b
         CHANGE_TENANT("change", "PATCH", "can_create_db"),
         CREATE_DATABASE("create", "POST", "can_create_db"),
         CHANGE_DATABASE("change", "PATCH", "can_scale"),
+        RENAME_DATABASE("rename", "POST", "can_delete"),
         DELETE_DATABASE("delete", "DELETE", "can_delete"),
         DELETE_TENANT("delete", "DELETE", "can_delete"),
         CREATE_GRANT("create", "PUT", "can_create_db"),

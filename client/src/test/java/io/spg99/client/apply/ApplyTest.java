@@ -1,5 +1,6 @@
 package io.spg99.client.apply;
 
+import static io.spg99.testrules.Texts.assertContains;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -102,6 +103,33 @@ class ApplyTest {
 
         assertTrue(changes.contains("max_storage_bytes 1.1 GB -> none, max_wal_rate none -> 20.0 MB/s"), changes);
         assertEquals("", apply(file.formatted("none", "20MB/s")).out());
+    }
+
+    @Test
+    void aFormerNameRenames_andNeverCreatesOrPrunes() {
+        platform.add("acme", "preview");
+        platform.find("acme", "preview").orElseThrow().with("parent", "shop").with("parent_id", "id-shop");
+        String file = "tenants: {demo: {databases: [app]}, acme: {databases: {%s}}}";
+        Map.of(
+                        "store: {renamed_from: shpo}", "neither it nor 'shpo' exists",
+                        "old: {renamed_from: shop}", "it exists, and so does 'shop'",
+                        "store: {renamed_from: shop}, shop: ", "also uses its former name",
+                        "a: {renamed_from: shop}, b: {renamed_from: shop}", "also uses its former name",
+                        "store: {renamed_from: }", "renamed_from must name a database")
+                .forEach((databases, words) -> assertContains(
+                        apply(file.formatted(databases), "--prune", "--yes").err(), words));
+        assertEquals("", apply(file.formatted("shop: {renamed_from: earlier}")).out());
+        String renaming = file.formatted("store: {renamed_from: shop, size: L2}, preview: {from: store}, old: ");
+        platform.find("acme", "shop").orElseThrow().with("active_connections", 1);
+        assertContains(apply(renaming).err(), "has clients");
+        platform.find("acme", "shop").orElseThrow().with("active_connections", 0);
+        assertEquals(List.of(), platform.changes);
+
+        apply(renaming, "--prune", "--yes");
+
+        assertEquals(
+                List.of("POST /v2/tenants/acme/dbs/id-shop/rename", "PATCH /v2/tenants/acme/dbs/id-shop"),
+                platform.changes);
     }
 
     @Test
@@ -393,7 +421,7 @@ class ApplyTest {
                                 "a",
                                 Optional.empty(),
                                 List.of(new DesiredState.Database(
-                                        "b", Optional.empty(), Map.of("size", Json.of("L2")))))),
+                                        "b", Optional.empty(), Optional.empty(), Map.of("size", Json.of("L2")))))),
                         Optional.empty(),
                         false),
                 DesiredState.parse(file.getBytes(StandardCharsets.UTF_8)));

@@ -96,14 +96,13 @@ public final class SessionRules {
                     use.verb(),
                     "Database \"" + name + "\" was not created by SQL.",
                     use == DatabaseUse.RENAME
-                            ? howToRename(database) + ", or allow the statement with " + allowing + "."
+                            ? "Run " + renameCommand(database) + ", or allow the statement with " + allowing + "."
                             : "Allow it with " + allowing + ", or use the API.");
         }
     }
 
-    /** Returns the beginning of a hint. */
-    public static String howToRename(Entry database) {
-        return "Run 'spg99 db rename %s/%s NEW_NAME'"
+    public static String renameCommand(Entry database) {
+        return "'spg99 db rename %s/%s NEW_NAME'"
                 .formatted(database.spec().tenant(), database.spec().name());
     }
 

@@ -215,8 +215,8 @@ public final class SiblingStatements {
                             : new StatementRefusal(
                                     StatementRefusal.NOT_SUPPORTED,
                                     "current database cannot be renamed",
-                                    SessionRules.howToRename(caller.database())
-                                            + ", or connect to another database of the tenant, such as \"postgres\"."));
+                                    "Connect to another database of the tenant, such as \"postgres\", or run "
+                                            + SessionRules.renameCommand(caller.database()) + "."));
         });
     }
 

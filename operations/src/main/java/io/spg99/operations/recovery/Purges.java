@@ -2,6 +2,7 @@ package io.spg99.operations.recovery;
 
 import io.spg99.lifecycle.database.StoredDatabase;
 import io.spg99.postgres.wal.TimelineId;
+import io.spg99.snapshot.SnapshotStore;
 import io.spg99.snapshot.codec.CorruptSnapshotException;
 import io.spg99.snapshot.origin.Origin;
 import io.spg99.snapshot.retention.Pins;
@@ -15,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /**
  * What the platform has deleted for good, although the bucket or the recovered catalog still has it. A recovery brings
@@ -78,7 +80,7 @@ record Purges(Map<TimelineId, Instant> timelines, Set<String> databases) {
         }
         for (TimelineId timeline : purged.isEmpty() ? List.<TimelineId>of() : storedIn(bucket)) {
             if (!explained.contains(timeline)) {
-                ownerOf(bucket, timeline).ifPresent(purged::remove);
+                purged.removeIf(mayBelongTo(bucket, timeline));
             }
         }
         return purged;
@@ -88,12 +90,18 @@ record Purges(Map<TimelineId, Instant> timelines, Set<String> databases) {
         return entry.stored().map(StoredDatabase::timelines).orElse(List.of());
     }
 
-    private static Optional<String> ownerOf(ObjectStore bucket, TimelineId timeline) throws IOException {
+    /** A sealed timeline whose origin is damaged or lost may be that of any database, because a reset can have made it. */
+    private static Predicate<String> mayBelongTo(ObjectStore bucket, TimelineId timeline) throws IOException {
         try {
-            return Origin.read(bucket, timeline).map(origin -> origin.owner().databaseId());
+            Optional<Origin> origin = Origin.read(bucket, timeline);
+            if (origin.isPresent()) {
+                return origin.get().owner().databaseId()::equals;
+            }
+            boolean sealed = !new Pins(bucket).parentsOf(timeline).isEmpty()
+                    && !new SnapshotStore(bucket, timeline).names().isEmpty();
+            return _ -> sealed;
         } catch (CorruptSnapshotException e) {
-            // The report lists this timeline as unknown.
-            return Optional.empty();
+            return _ -> true;
         }
     }
 

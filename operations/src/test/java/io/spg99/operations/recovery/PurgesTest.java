@@ -7,6 +7,7 @@ import io.spg99.lifecycle.model.Base;
 import io.spg99.postgres.wal.Lsn;
 import io.spg99.postgres.wal.TimelineId;
 import io.spg99.snapshot.Manifest;
+import io.spg99.snapshot.SnapshotStore;
 import io.spg99.snapshot.origin.Origin;
 import io.spg99.snapshot.retention.Pins;
 import io.spg99.snapshot.retention.PurgeMarks;
@@ -64,12 +65,14 @@ class PurgesTest {
         return Purges.find(bucket, Set.of(SYSTEM), List.of(deferred), List.of(shop));
     }
 
+    private static Manifest firstManifest() {
+        Lsn end = base(UNKNOWN).end();
+        return new Manifest(UNKNOWN, 1, SEGMENT, "image", 1, end, end, 0, List.of(), List.of(), List.of());
+    }
+
     private void sealUnknownTimeline(TimelineOwner owner) throws IOException {
-        TimelineBase base = base(UNKNOWN);
-        Manifest first = new Manifest(
-                UNKNOWN, 1, SEGMENT, "image", 1, base.end(), base.end(), 0, List.of(), List.of(), List.of());
-        Sealed sealed = new Sealed("image", base, Lsn.ZERO, Optional.empty(), List.of(), 0);
-        new Origin(sealed, CURRENT, owner, DUE, first).putOrRead(bucket);
+        Sealed sealed = new Sealed("image", base(UNKNOWN), Lsn.ZERO, Optional.empty(), List.of(), 0);
+        new Origin(sealed, CURRENT, owner, DUE, firstManifest()).putOrRead(bucket);
     }
 
     @Test
@@ -118,5 +121,21 @@ class PurgesTest {
 
         marks.put(UNKNOWN, DUE);
         assertEquals(new Purges(Map.of(CURRENT, DUE, UNKNOWN, DUE), Set.of(SHOP.databaseId())), find());
+    }
+
+    @Test
+    void givenANewTimelineWhoseOriginIsDamagedOrLost_thenTheDatabaseStays() throws IOException {
+        marks.put(CURRENT, DUE);
+        bucket.putIfAbsent(Pins.links(UNKNOWN) + CURRENT, new byte[0]);
+        bucket.putIfAbsent(Origin.key(UNKNOWN), new byte[64]);
+        assertEquals(Purges.NONE, find());
+
+        bucket.delete(Origin.key(UNKNOWN));
+        SnapshotStore snapshots = new SnapshotStore(bucket, UNKNOWN);
+        bucket.putIfAbsent(snapshots.layers() + "1", new byte[0]);
+        assertEquals(Set.of(SHOP.databaseId()), find().databases(), "no database uses an unfinished seal");
+
+        bucket.putIfAbsent(snapshots.manifests() + SnapshotStore.name(firstManifest()), new byte[0]);
+        assertEquals(Purges.NONE, find());
     }
 }

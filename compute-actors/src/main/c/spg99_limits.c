@@ -9,6 +9,7 @@
  *
  * This file decides to whom the limits apply. The other parts are in the directory spg99_limits:
  *
+ *    changes.c     tells the agent when the tenant has last changed the database
  *    disk.c        holds a statement back that would fill the node's disk
  *    exemptions.c  recognises the statements that free space
  *    file_calls.c  intercepts the calls that write to a file
@@ -31,17 +32,20 @@ PG_MODULE_MAGIC;
 #define LIMITS_FILE "spg99_limits"
 #define PACE_FILE "spg99_pace"
 #define DISK_FILE "spg99_disk"
+#define CHANGES_FILE "spg99_changes"
 #define COUNTERS_FILE "../../.limit-counters"
 
 const struct limits *limits;
 struct pace *pace;
 struct disk *disk;
+struct changes *changes;
 struct counters *counters;
 struct accounts *accounts;
 
 static ProcessUtility_hook_type next_utility;
 static ExecutorRun_hook_type next_run;
 static ExecutorFinish_hook_type next_finish;
+static object_access_hook_type next_access;
 
 static Activity activity;
 
@@ -57,7 +61,7 @@ static bool has_deleted;
 /*** To whom the limits apply ***/
 
 /* The agent logs in as the bootstrap superuser. Recovery and PostgreSQL's other processes have other types. */
-static bool
+bool
 is_tenant(void)
 {
     return (MyBackendType == B_BACKEND || MyBackendType == B_BG_WORKER || am_db_walsender) &&
@@ -183,6 +187,9 @@ limits_utility(PlannedStmt *planned, const char *text, bool read_only_tree, Proc
     const Activity exemption = exemption_of_command(planned->utilityStmt);
 
     in_utility = true;
+    if (planned->utilityStmt->type == T_TransactionStmt &&
+        ((const TransactionStmt *) planned->utilityStmt)->kind == TRANS_STMT_COMMIT_PREPARED)
+        begin_change();
     RUN_AS(activity_with(exemption), exemption == REFRESHING || exemption == CLEARING ? text : NULL,
            run_utility(planned, text, read_only_tree, context, parameters, environment, destination, completion));
 }
@@ -203,9 +210,19 @@ limits_finish(QueryDesc *execution)
 }
 
 static void
+limits_access(ObjectAccessType access, Oid catalog, Oid object, int part, void *argument)
+{
+    if (access == OAT_FUNCTION_EXECUTE && object == F_NEXTVAL)
+        begin_change();
+    if (next_access)
+        next_access(access, catalog, object, part, argument);
+}
+
+static void
 limits_transaction(XactEvent event, void *argument)
 {
     (void) argument;
+    note_transaction_for_changes(event);
     if (event == XACT_EVENT_PRE_COMMIT || event == XACT_EVENT_PRE_PREPARE)
         check_new_files(event == XACT_EVENT_PRE_COMMIT);
     /* The system database has no floor. It commits now and then even beside a database that is alone. */
@@ -245,6 +262,7 @@ _PG_init(void)
     static struct counters unread;
     static struct pace unset;
     static struct disk undivided;
+    static struct changes unreported;
 
     if (!process_shared_preload_libraries_in_progress)
         return;
@@ -257,6 +275,10 @@ _PG_init(void)
     disk = map_file(DISK_FILE, sizeof(*disk), PROT_READ | PROT_WRITE);
     if (disk == NULL)
         disk = &undivided;
+    changes = map_file(CHANGES_FILE, sizeof(*changes), PROT_READ | PROT_WRITE);
+    if (changes == NULL)
+        changes = &unreported;
+    changes->mapped = 1;
     accounts = mmap(NULL, sizeof(*accounts), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     if (accounts != MAP_FAILED)
         limits = map_file(LIMITS_FILE, sizeof(*limits), PROT_READ);
@@ -273,6 +295,8 @@ _PG_init(void)
     ExecutorRun_hook = limits_run;
     next_finish = ExecutorFinish_hook ? ExecutorFinish_hook : standard_ExecutorFinish;
     ExecutorFinish_hook = limits_finish;
+    next_access = object_access_hook;
+    object_access_hook = limits_access;
     RegisterXactCallback(limits_transaction, NULL);
     install_wal_rate();
 }

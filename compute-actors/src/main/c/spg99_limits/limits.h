@@ -37,6 +37,7 @@
 #pragma weak RegisterXactCallback
 #pragma weak TransactionTimeoutPending
 #pragma weak WaitEventExtensionNew
+#pragma weak XactLastRecEnd
 #pragma weak XactReadOnly
 #pragma weak am_db_walsender
 #pragma weak cluster_name
@@ -51,6 +52,7 @@
 #pragma weak find_option
 #pragma weak lappend
 #pragma weak my_wait_event_info
+#pragma weak object_access_hook
 #pragma weak pgWalUsage
 #pragma weak pg_re_throw
 #pragma weak pg_usleep
@@ -101,6 +103,16 @@ struct disk
     _Atomic int64_t short_ns;            /* they set this when a statement lacks room, on CLOCK_MONOTONIC */
     _Atomic uint64_t wal_start;          /* they set these to the end of the WAL at its first and its last write */
     _Atomic uint64_t wal_end;
+};
+
+/* The file through which the server reports the tenant's changes (ChangeFile.java). */
+struct changes
+{
+    _Atomic int64_t mapped;     /* 1 once the server uses this file */
+    _Atomic int64_t database;   /* the OID of the tenant's database, or zero before the tenant's first session */
+    _Atomic int64_t last_ns;    /* when the last change has ended, on CLOCK_MONOTONIC, or zero */
+    _Atomic int64_t unfinished; /* the transactions whose change may be durable, but is not in last_ns yet */
+    _Atomic int64_t refusals;   /* the writes that the storage limit has refused */
 };
 
 /* The file to which all servers of a node add (LimitCounters.java). */
@@ -156,15 +168,21 @@ typedef enum
 extern const struct limits *limits;
 extern struct pace *pace;
 extern struct disk *disk;
+extern struct changes *changes;
 extern struct counters *counters;
 extern struct accounts *accounts;
 
+bool is_tenant(void);
 bool is_limited_in_size(void);
 Activity activity_of_extension(void);
 bool extends_to_free(void);
 bool is_limited_in_rate(void);
 bool is_writing(void);
 bool is_freeing(void);
+
+/* changes.c */
+void begin_change(void);
+void note_transaction_for_changes(XactEvent event);
 
 /* disk.c */
 

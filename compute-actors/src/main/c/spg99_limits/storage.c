@@ -188,6 +188,7 @@ static void
 refuse(int64_t bytes, const char *hint)
 {
     counters->refusals++;
+    changes->refusals++;
     if (errstart(ERROR, NULL))
     {
         errcode(ERRCODE_DISK_FULL);

@@ -127,7 +127,11 @@ public final class People {
             return completedStage(Done.getInstance());
         }
         return directory.change(sql, connection -> {
-            if (update(connection, "INSERT INTO catalog.handled_recovery VALUES (?) ON CONFLICT DO NOTHING", recovery)
+            if (update(
+                            connection,
+                            "INSERT INTO catalog.handled_recovery VALUES (?, ?) ON CONFLICT DO NOTHING",
+                            recovery,
+                            clock.instant())
                     > 0) {
                 update(connection, "DELETE FROM catalog.grant_choice");
                 update(connection, "DELETE FROM catalog.api_key WHERE grant_id IS NOT NULL");

@@ -44,6 +44,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Clock;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -200,7 +201,8 @@ public final class DatabaseRows {
             Optional<ApiKey> branchKey,
             Labels labels,
             int limit,
-            long offset) {
+            long offset,
+            Optional<Instant> changedSince) {
         SqlConditions wanted = new SqlConditions().and("d.tenant_id = ?", tenantId);
         LabelFilter.addTo(wanted, labels);
         state.ifPresent(shown -> wanted.and(ImportRows.hasState(shown), shown.word()));
@@ -211,19 +213,21 @@ public final class DatabaseRows {
                 "d.id IN (SELECT database_id FROM catalog.key_branch WHERE key_name = ? AND parent_id = ?)",
                 key.name(),
                 key.parent().map(ApiKey.Parent::id).orElse("")));
-        // Only the IDs are sorted, because the rows are wide.
-        String order = " ORDER BY d.created_at, d.id";
-        String select = DatabaseRow.SELECT + "WHERE d.id = ANY (ARRAY(SELECT d.id FROM catalog.listed_database d"
-                + wanted.where() + order + " LIMIT ? OFFSET ?))" + order;
-        String count = "SELECT count(*) FROM catalog.listed_database d" + wanted.where();
-        boolean all = wanted.values().length == 1;
-        return sql.ofTenant(tenantId)
-                .transaction(connection -> new RowPage<>(
-                        queryPlannedEachTime(connection, select, DatabaseRow::read, wanted.values(limit, offset)),
-                        all
-                                ? Tallies.amount(connection, Tallies.databases(Optional.of(tenantId)))
-                                : queryPlannedEachTime(connection, count, NUMBER, wanted.values())
-                                        .getFirst()));
+        return sql.ofTenant(tenantId).transaction(connection -> {
+            ChangeFilter.addTo(wanted, connection, changedSince);
+            // Only the IDs are sorted, because the rows are wide.
+            String order = " ORDER BY d.created_at, d.id";
+            String select = DatabaseRow.SELECT + "WHERE d.id = ANY (ARRAY(SELECT d.id FROM catalog.listed_database d"
+                    + wanted.where() + order + " LIMIT ? OFFSET ?))" + order;
+            String count = "SELECT count(*) FROM catalog.listed_database d" + wanted.where();
+            boolean all = wanted.values().length == 1;
+            return new RowPage<>(
+                    queryPlannedEachTime(connection, select, DatabaseRow::read, wanted.values(limit, offset)),
+                    all
+                            ? Tallies.amount(connection, Tallies.databases(Optional.of(tenantId)))
+                            : queryPlannedEachTime(connection, count, NUMBER, wanted.values())
+                                    .getFirst());
+        });
     }
 
     /**
@@ -276,6 +280,11 @@ public final class DatabaseRows {
         return Done.getInstance();
     }
 
+    /** Returns when the platform was last recovered from a bucket. */
+    public CompletionStage<Optional<Instant>> lastRecovery() {
+        return sql.transaction(ChangeFilter::lastRecovery);
+    }
+
     /** Returns the names of the PostgreSQL builds that the databases run on, whether they are awake or not. */
     public CompletionStage<Set<String>> builds() {
         return sql.transaction(connection -> Tallies.by(connection, "build").keySet());
@@ -310,6 +319,8 @@ public final class DatabaseRows {
                     SELECT id FROM catalog.database WHERE view ->> 'history_retention' IS NULL
                     UNION ALL
                     SELECT id FROM catalog.database WHERE view ->> 'name' <> name
+                    UNION ALL
+                    SELECT database_id FROM catalog.unprojected
                     UNION ALL
                     SELECT database_id FROM catalog.operation WHERE state = 'running' AND sequence IS NOT NULL
                     UNION ALL

@@ -11,6 +11,7 @@ import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.settings.Labels;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
@@ -67,7 +68,8 @@ public final class DatabaseSearch {
             Order order,
             boolean descending,
             int limit,
-            long offset) {}
+            long offset,
+            Optional<Instant> changedSince) {}
 
     /** @param states the number of databases in each state, regardless of the filter by state */
     public record Found(List<DatabaseRow> rows, SortedMap<String, Long> states) {
@@ -88,17 +90,18 @@ public final class DatabaseSearch {
     public CompletionStage<Found> find(Question question) {
         return sql.ofTenant(question.tenantId().orElse(""))
                 .transaction(connection -> new Found(
-                        rows(connection, question, wanted(question), question.limit(), question.offset()),
+                        rows(connection, question, wanted(connection, question), question.limit(), question.offset()),
                         states(connection, question)));
     }
 
     /** Serves an order that only the awake databases know. It reads no more sleeping ones than a page has. */
     public CompletionStage<WithAllAwake> findWithAllAwake(Question question) {
         return sql.ofTenant(question.tenantId().orElse("")).transaction(connection -> {
-            SqlConditions ready = wanted(question).and("d.state = 'ready'").and(ImportRows.MAY_NOT_BE_STOPPED);
+            SqlConditions ready =
+                    wanted(connection, question).and("d.state = 'ready'").and(ImportRows.MAY_NOT_BE_STOPPED);
             List<DatabaseRow> awake = rows(connection, question, ready, Integer.MAX_VALUE, 0);
             // A condition on the state would be wrong here, because the state can change between the two statements.
-            SqlConditions rest = wanted(question)
+            SqlConditions rest = wanted(connection, question)
                     .and("d.id <> ALL (?)", awake.stream().map(DatabaseRow::id).toList());
             int missing = Math.clamp(question.offset() + question.limit() - awake.size(), 0, question.limit());
             List<DatabaseRow> others =
@@ -107,8 +110,8 @@ public final class DatabaseSearch {
         });
     }
 
-    private static SqlConditions wanted(Question question) {
-        SqlConditions wanted = matching(question);
+    private static SqlConditions wanted(Connection connection, Question question) throws SQLException {
+        SqlConditions wanted = ChangeFilter.addTo(matching(question), connection, question.changedSince());
         question.state().ifPresent(state -> wanted.and(ImportRows.hasState(state), state.word()));
         return wanted;
     }
@@ -148,8 +151,12 @@ public final class DatabaseSearch {
 
     /** Without a search, the stopped databases are not counted. Their number is the tally minus all others. */
     private static SortedMap<String, Long> states(Connection connection, Question question) throws SQLException {
-        boolean all = question.text().isEmpty() && question.labels().isEmpty();
-        SqlConditions wanted = all ? matching(question).and(ImportRows.MAY_NOT_BE_STOPPED) : matching(question);
+        boolean all = question.text().isEmpty()
+                && question.changedSince().isEmpty()
+                && question.labels().isEmpty();
+        SqlConditions wanted = all
+                ? matching(question).and(ImportRows.MAY_NOT_BE_STOPPED)
+                : ChangeFilter.addTo(matching(question), connection, question.changedSince());
         String counted = "SELECT " + ImportRows.SHOWN_STATE + " AS shown, count(*) AS amount"
                 + " FROM catalog.listed_database d" + wanted.where() + " GROUP BY 1";
         String withStopped = """

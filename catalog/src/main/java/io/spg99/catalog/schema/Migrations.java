@@ -72,7 +72,8 @@ public final class Migrations {
             "login-roles.sql",
             "labels.sql",
             "usage-reports.sql",
-            "usage-months.sql");
+            "usage-months.sql",
+            "changes.sql");
 
     /** The number of each of the first scripts is also a version of the catalog, by which earlier releases know it. */
     private static final int NUMBERED = 9;

@@ -154,7 +154,8 @@ class DatabaseRowsTest extends CatalogTestBase {
                                         Optional.empty(),
                                         Labels.NONE,
                                         100,
-                                        0))
+                                        0,
+                                        Optional.empty()))
                         .total());
     }
 
@@ -177,7 +178,8 @@ class DatabaseRowsTest extends CatalogTestBase {
                         Optional.empty(),
                         Labels.NONE,
                         2,
-                        2));
+                        2,
+                        Optional.empty()));
         assertEquals(3, stopped.total());
         assertEquals(
                 List.of("app2"),
@@ -192,7 +194,8 @@ class DatabaseRowsTest extends CatalogTestBase {
                                         Optional.empty(),
                                         Labels.NONE,
                                         20,
-                                        0))
+                                        0,
+                                        Optional.empty()))
                         .items()
                         .size());
     }

@@ -102,6 +102,7 @@ class ManyDatabasesTest {
         get(addDatabase(catalog.databases(), app));
         get(catalog.databases().project(DatabaseView.of(app, "stopped", Instant.now()), 1, OperationReport.NONE));
         run("UPDATE catalog.database SET view = view || '{\"postgres_build\": \"bundled\"}'");
+        run("UPDATE catalog.database SET view = view || '{\"changed_at\": \"2020-01-01T00:00:00Z\"}'");
         run("""
                 INSERT INTO catalog.tenant (id, account_id, name, pg_user, sealed_password, verifier, created_at)
                 SELECT md5('t' || n), account_id, 't' || n, 'tnt_' || n, sealed_password, verifier, now() - n * interval '1 s'
@@ -160,7 +161,8 @@ class ManyDatabasesTest {
     private static CompletionStage<DatabaseSearch.Found> search(
             Optional<String> tenantId, Optional<Lifecycle> state, Order order, boolean descending) {
         return catalog.search()
-                .find(new DatabaseSearch.Question(tenantId, "", Labels.NONE, state, order, descending, PAGE, 0));
+                .find(new DatabaseSearch.Question(
+                        tenantId, "", Labels.NONE, state, order, descending, PAGE, 0, Optional.empty()));
     }
 
     private static Map<String, Supplier<CompletionStage<?>>> work() {
@@ -199,26 +201,41 @@ class ManyDatabasesTest {
         work.put(
                 "all by load",
                 () -> catalog.search()
-                        .findWithAllAwake(
-                                new DatabaseSearch.Question(all, "", Labels.NONE, any, Order.TENANT, false, PAGE, 0)));
+                        .findWithAllAwake(new DatabaseSearch.Question(
+                                all, "", Labels.NONE, any, Order.TENANT, false, PAGE, 0, Optional.empty())));
         work.put(
                 "one tenant's by load",
                 () -> catalog.search()
-                        .findWithAllAwake(
-                                new DatabaseSearch.Question(one, "", Labels.NONE, any, Order.TENANT, false, PAGE, 0)));
+                        .findWithAllAwake(new DatabaseSearch.Question(
+                                one, "", Labels.NONE, any, Order.TENANT, false, PAGE, 0, Optional.empty())));
         work.put("the stopped ones", () -> search(all, Optional.of(Lifecycle.STOPPED), Order.TENANT, false));
         work.put(
                 "a tenant's list",
-                () -> databases.list(large.id(), any, Optional.empty(), Optional.empty(), Labels.NONE, PAGE, 0));
+                () -> databases.list(
+                        large.id(), any, Optional.empty(), Optional.empty(), Labels.NONE, PAGE, 0, Optional.empty()));
         work.put(
                 "a tenant's ready ones",
-                () -> databases.list(large.id(), ready, Optional.empty(), Optional.empty(), Labels.NONE, PAGE, 0));
+                () -> databases.list(
+                        large.id(), ready, Optional.empty(), Optional.empty(), Labels.NONE, PAGE, 0, Optional.empty()));
+        Optional<Instant> since = Optional.of(Instant.parse("2021-01-01T00:00:00Z"));
+        work.put(
+                "the changed ones",
+                () -> catalog.search()
+                        .find(new DatabaseSearch.Question(
+                                all, "", Labels.NONE, any, Order.CREATED_AT, false, PAGE, 0, since)));
+        work.put(
+                "a tenant's changed ones",
+                () -> databases.list(large.id(), any, Optional.empty(), Optional.empty(), Labels.NONE, PAGE, 0, since));
         Labels pro = Labels.parse("plan=pro");
-        work.put("a tenant's by label", () -> databases.list(large.id(), any, all, Optional.empty(), pro, PAGE, 0));
+        work.put(
+                "a tenant's by label",
+                () -> databases.list(large.id(), any, all, Optional.empty(), pro, PAGE, 0, Optional.empty()));
         for (Order order : List.of(Order.NAME, Order.CREATED_AT)) {
             work.put(
                     "all by label and " + order,
-                    () -> catalog.search().find(new DatabaseSearch.Question(all, "", pro, any, order, false, PAGE, 0)));
+                    () -> catalog.search()
+                            .find(new DatabaseSearch.Question(
+                                    all, "", pro, any, order, false, PAGE, 0, Optional.empty())));
         }
         work.put("tenants", () -> catalog.tenants().list(all, PAGE, 0));
         work.put("deleted", () -> catalog.deleted().list(new DeletedRows.Filter(all, all, all, all), PAGE, 0));
@@ -310,6 +327,39 @@ class ManyDatabasesTest {
     }
 
     @Test
+    void givenTimesInOneSecond_whenTheChangedOnesAreListed_thenEachIsComparedExactly() {
+        run("""
+                UPDATE catalog.database SET view = view || jsonb_build_object('changed_at', time)
+                FROM (VALUES ('db100', '2030-01-01T00:00:00Z'), ('db102', '2030-01-01T00:00:00.250Z'),
+                    ('db104', '2030-01-01T00:00:00.250001Z'), ('db106', '2030-01-01T00:00:01Z'), ('db108', NULL)) v (db, time)
+                WHERE name = db""");
+
+        assertEquals(List.of(100, 102, 104, 106, 108), changedSince("2030-01-01T00:00:00Z"));
+        assertEquals(List.of(102, 104, 106, 108), changedSince("2030-01-01T00:00:00.250Z"));
+        assertEquals(List.of(106, 108), changedSince("2030-01-01T00:00:00.251Z"));
+        assertEquals(List.of(108), changedSince("2030-01-01T00:00:01.001Z"));
+    }
+
+    private static List<Integer> changedSince(String time) {
+        Optional<Instant> since = Optional.of(Instant.parse(time));
+        return get(catalog.search()
+                        .find(new DatabaseSearch.Question(
+                                Optional.empty(),
+                                "/db10",
+                                Labels.NONE,
+                                Optional.empty(),
+                                Order.NAME,
+                                false,
+                                PAGE,
+                                0,
+                                since)))
+                .rows()
+                .stream()
+                .map(row -> Integer.valueOf(row.spec().name().substring(2)))
+                .toList();
+    }
+
+    @Test
     void givenChangesOfEveryKind_whenListsAreRead_thenTheyAgreeWithTheRows() {
         run("""
                 UPDATE catalog.database SET state = 'ready' WHERE name IN ('db1', 'db2');
@@ -341,7 +391,8 @@ class ManyDatabasesTest {
                                         Optional.empty(),
                                         Labels.NONE,
                                         PAGE,
-                                        0))
+                                        0,
+                                        Optional.empty()))
                         .total());
         assertEquals(
                 TENANTS + 1,
@@ -395,7 +446,15 @@ class ManyDatabasesTest {
             assertEquals(
                     3,
                     get(earlier.databases()
-                                    .list("t", Optional.empty(), Optional.empty(), Optional.empty(), Labels.NONE, 0, 0))
+                                    .list(
+                                            "t",
+                                            Optional.empty(),
+                                            Optional.empty(),
+                                            Optional.empty(),
+                                            Labels.NONE,
+                                            0,
+                                            0,
+                                            Optional.empty()))
                             .total());
             assertEquals(Map.of(SafekeeperGroup.FIRST, 3L), get(earlier.groups().counts()));
             assertEquals(Set.of("bundled"), get(earlier.databases().builds()));

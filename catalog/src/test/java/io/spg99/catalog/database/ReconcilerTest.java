@@ -103,7 +103,8 @@ class ReconcilerTest extends CatalogTestBase {
                                         Optional.empty(),
                                         Labels.NONE,
                                         20,
-                                        0))
+                                        0,
+                                        Optional.empty()))
                         .total());
     }
 }

@@ -4,6 +4,7 @@ import io.spg99.client.api.Api;
 import io.spg99.client.command.Call;
 import io.spg99.client.io.Json;
 import io.spg99.client.option.LabelSelector;
+import io.spg99.client.option.TimeOptions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -11,18 +12,19 @@ import java.util.Optional;
 /** Finds the databases that a command lists, and chooses the form of their table. */
 public final class DatabaseListing {
 
+    public static final String CHANGED_SINCE = "--changed-since";
+
     private DatabaseListing() {}
 
     public static List<Json> databases(Call call, Optional<String> state) {
         LabelSelector labels = LabelSelector.of(call);
-        if (!labels.isEmpty()) {
+        if (!labels.isEmpty() || call.has(CHANGED_SINCE)) {
             // One list for all tenants asks the catalog once, however many tenants there are.
-            String path = call.argumentOrTenant()
-                    .map(tenant -> Api.path("v2", "tenants", tenant, "dbs"))
-                    .orElse("/v2/dbs?sort=created_at");
+
             List<Json> found = new ArrayList<>();
-            call.api().forEach(labels.addTo(path), database -> {
-                if (labels.matches(database) && state.stream().allMatch(database.text("state")::equals)) {
+            call.api().forEach(labels.addTo(filteredPath(call)), database -> {
+                if ((labels.isEmpty() || labels.matches(database))
+                        && state.stream().allMatch(database.text("state")::equals)) {
                     found.add(database);
                 }
             });
@@ -42,6 +44,23 @@ public final class DatabaseListing {
                     .forEach(databases::add);
         }
         return databases;
+    }
+
+    /** Returns the server's time from which a later list misses no change. Call it before {@link #databases}. */
+    public static String nextChangedSince(Call call) {
+        return call.api().get(Api.query(filteredPath(call), "limit", "1")).text("next_changed_since");
+    }
+
+    private static String filteredPath(Call call) {
+        String path = call.argumentOrTenant()
+                .map(tenant -> Api.path("v2", "tenants", tenant, "dbs"))
+                .orElse("/v2/dbs?sort=created_at");
+        return Api.query(
+                path,
+                "changed_since",
+                call.value(CHANGED_SINCE)
+                        .map(text -> TimeOptions.past(CHANGED_SINCE, text))
+                        .orElse(""));
     }
 
     public static boolean isShort(Call call) {

@@ -50,6 +50,8 @@ public final class DatabaseSummary {
             "standby_node",
             "standby_lag_seconds",
             "active_connections",
+            "database_bytes",
+            "storage_state",
             "storage_bytes",
             "history_bytes",
             "max_storage_bytes",
@@ -59,6 +61,7 @@ public final class DatabaseSummary {
             "next_point_at",
             "archive_lag_seconds",
             "last_used_at",
+            "changed_at",
             "next_job_at",
             PostgresOptions.VERSION);
 
@@ -136,6 +139,7 @@ public final class DatabaseSummary {
         return switch (field) {
             case "current_profile" -> !database.get(field).equals(database.get("size"));
             case "target_profile" -> !database.get(field).equals(database.get("current_profile"));
+            case "storage_state" -> !database.text(field).equals("ok");
             case "scale_state" -> !database.text(field).equals("STEADY");
             case "min_profile", "max_profile" -> database.isTrue("autoscale");
             case "allowed_addresses" -> !database.items(field).isEmpty();

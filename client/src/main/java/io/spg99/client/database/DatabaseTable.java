@@ -38,7 +38,9 @@ public final class DatabaseTable {
             "EXPIRES=expires_at",
             "IMPORT=import_status",
             "POSTGRES=" + PostgresOptions.VERSION,
-            LABELS);
+            LABELS,
+            "DATA=database_bytes",
+            "CHANGED=changed_at");
 
     /** The last columns are left out if long names need the room. */
     private static final List<String> SHORT_COLUMNS = List.of(
@@ -50,7 +52,9 @@ public final class DatabaseTable {
             "CLIENTS=active_connections",
             "LAST USED=last_use",
             "PARENT=parent",
-            LABELS);
+            LABELS,
+            "DATA=database_bytes",
+            "CHANGED=last_change");
 
     private DatabaseTable() {}
 
@@ -70,6 +74,7 @@ public final class DatabaseTable {
                 .map(database -> showLabels(database)
                         .with("shown_state", state(database))
                         .with("last_use", relative(database.get("last_used_at"), now))
+                        .with("last_change", relative(database.get("changed_at"), now))
                         .with(
                                 "expiry",
                                 database.isTrue("protected") ? Json.NULL : relative(database.get("expires_at"), now)))

@@ -1,5 +1,6 @@
 package io.spg99.compute.generation;
 
+import io.spg99.compute.limit.ContentsReport;
 import io.spg99.compute.role.ServerRoles;
 import io.spg99.compute.server.CleanStops;
 import io.spg99.compute.server.CleanStops.SavedLogins;
@@ -14,6 +15,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -33,11 +35,16 @@ final class Changes {
     private final GenerationServer server;
     private final LoginSync logins;
     private final Path pgdata;
+    private final ContentsMeter contents;
 
     /** Present once the generation serves. */
     private Optional<SleepWork> work = Optional.empty();
 
-    Changes(GenerationContext context, GenerationServer server, LoginSync logins) {
+    /** The state in which the previous generation has ended, if it is known. */
+    private Optional<Settled> inherited = Optional.empty();
+
+    Changes(GenerationContext context, GenerationServer server, LoginSync logins, ContentsMeter contents) {
+        this.contents = contents;
         this.context = context;
         this.spec = context.spec();
         this.server = server;
@@ -47,7 +54,8 @@ final class Changes {
 
     void onServing(Recovery recovery) {
         Optional<CleanStops.Completed> previous = context.node().cleanStops().take(spec, recovery);
-        Optional<Settled> inherited = previous.map(CleanStops.Completed::settled);
+        inherited = previous.map(CleanStops.Completed::settled);
+        previous.filter(CleanStops.Completed::measured).ifPresent(_ -> contents.inheritSize());
         work = Optional.of(new SleepWork(spec, pgdata, server.session(), inherited));
         previous.flatMap(CleanStops.Completed::logins).filter(this::isTrusted).ifPresent(logins::inherit);
     }
@@ -65,6 +73,18 @@ final class Changes {
 
     void closeSession() {
         work.ifPresent(SleepWork::close);
+    }
+
+    /**
+     * Returns blocking work for when the server has exited, and its files are still there. Its result is empty unless it
+     * has all changes of this generation. Run it before the {@link #conclusion}.
+     */
+    Supplier<Optional<ContentsReport>> lastReport() {
+        if (work.isEmpty() || server.mayHaveLeftProcesses()) {
+            return Optional::empty;
+        }
+        boolean agentWrote = !work.flatMap(SleepWork::settled).equals(inherited);
+        return () -> contents.conclude(agentWrote);
     }
 
     /**
@@ -94,7 +114,9 @@ final class Changes {
         boolean unsent = LoginReader.hasUnsentChanges(pgdata);
         Optional<SavedLogins> complete =
                 saved.filter(known -> !unsent && known.version().equals(last.logins()));
-        context.node().cleanStops().put(spec, control.shutdownEnd(), new CleanStops.Completed(last, complete));
+        context.node()
+                .cleanStops()
+                .put(spec, control.shutdownEnd(), new CleanStops.Completed(last, complete, contents.hasSize()));
         return true;
     }
 }

@@ -153,12 +153,13 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
                 spec, node, owner, context.getSelf(), timers, steps, () -> state, context::getLog);
         this.server = new GenerationServer(shared);
         this.admission = new Admission(shared);
-        this.monitor =
-                new ServerMonitor(shared, server, context.getSystem().settings().config());
+        ContentsMeter contents = new ContentsMeter(spec, node);
+        this.monitor = new ServerMonitor(
+                shared, server, contents, context.getSystem().settings().config());
         this.probes = new CommitProbes(shared, server);
         this.statements = new StatementPoller(shared, server);
         this.logins = new LoginSync(shared, server);
-        this.changes = new Changes(shared, server, logins);
+        this.changes = new Changes(shared, server, logins, contents);
         this.jobs = new JobRunner(shared, server);
         this.slots = new SlotSync(shared, server);
         this.limits = new LimitSync(shared);
@@ -290,7 +291,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             case GenerationStepResult.JobsPolled polled -> jobs.onPolled(polled);
             case GenerationStepResult.FinalCommitPrepared prepared ->
                 shutdown.onFinalCommitPrepared(prepared.finalCommit());
-            case GenerationStepResult.Removed removed -> onRemoved(removed.clean());
+            case GenerationStepResult.Removed removed -> onRemoved(removed);
         }
     }
 
@@ -688,10 +689,10 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         }
     }
 
-    private void onRemoved(boolean shutDownCleanly) {
+    private void onRemoved(GenerationStepResult.Removed removed) {
         // A server that was never told to recover has changed nothing, whatever its control file says.
         boolean recovered = startup.hasLaunched() || standby.stream().isPresent();
-        shutdown.onRemoved(shutDownCleanly || !recovered);
+        shutdown.onRemoved(removed.clean() || !recovered, removed.contents());
     }
 
     private Behavior<GenerationCommand> onPostStop() {

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import io.spg99.base.message.MessageBounds;
 import io.spg99.compute.ComputeMessage;
 import io.spg99.compute.job.JobReport;
+import io.spg99.compute.limit.ContentsReport;
 import io.spg99.compute.log.LogLine;
 import io.spg99.compute.slot.SlotReport;
 import io.spg99.compute.spec.GenerationSpec;
@@ -131,6 +132,7 @@ public sealed interface GenerationEvent extends ComputeMessage {
      * @param localDisk bytes that it takes on its node's disk
      * @param heldBack why the node lets it use less than it wants, in the platform's words
      * @param withheldCpu about how much more processor time it would have used since it started, had the node let it
+     * @param contents empty from an earlier release
      */
     record Load(
             int generation,
@@ -145,7 +147,8 @@ public sealed interface GenerationEvent extends ComputeMessage {
             Optional<Lsn> walEnd,
             long localDisk,
             Optional<String> heldBack,
-            Duration withheldCpu)
+            Duration withheldCpu,
+            Optional<ContentsReport> contents)
             implements GenerationEvent {
         /** The reason is a sentence or two, in a cell of a table. */
         public static final int HELD_BACK_BYTES = 300;
@@ -276,13 +279,15 @@ public sealed interface GenerationEvent extends ComputeMessage {
      * @param reason  what happened, for {@code last_error} and the log; no secrets
      * @param lacksBuild whether the node lacks the timeline's PostgreSQL build
      * @param failedWarm whether a start on kept files has failed. Those are gone now, so the next start is cold
+     * @param contents empty if the tenant may have changed the database later than a report could say
      */
     record Ended(
             int generation,
             boolean orderly,
             String reason,
             boolean lacksBuild,
-            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean failedWarm)
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean failedWarm,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<ContentsReport> contents)
             implements GenerationEvent {
 
         public Ended {
@@ -290,7 +295,7 @@ public sealed interface GenerationEvent extends ComputeMessage {
         }
 
         public Ended(int generation, boolean orderly, String reason) {
-            this(generation, orderly, reason, false, false);
+            this(generation, orderly, reason, false, false, Optional.empty());
         }
     }
 }

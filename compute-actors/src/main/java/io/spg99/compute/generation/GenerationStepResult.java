@@ -1,6 +1,7 @@
 package io.spg99.compute.generation;
 
 import io.spg99.compute.job.JobTables;
+import io.spg99.compute.limit.ContentsReport;
 import io.spg99.compute.pace.Pacing;
 import io.spg99.compute.server.ServerProvisioner;
 import io.spg99.compute.server.ServerUsage;
@@ -32,7 +33,12 @@ sealed interface GenerationStepResult {
     /** @param complete false if the next start must configure again */
     record Configured(boolean complete, Duration took) implements GenerationStepResult {}
 
-    record Sampled(Optional<ServerUsage> usage, ReadThroughFigures cache, Pacing pacing, long evictedNearShare)
+    record Sampled(
+            Optional<ServerUsage> usage,
+            ReadThroughFigures cache,
+            Pacing pacing,
+            long evictedNearShare,
+            ContentsReport contents)
             implements GenerationStepResult {}
 
     record Measured(GenerationEvent.Figures figures) implements GenerationStepResult {}
@@ -48,5 +54,5 @@ sealed interface GenerationStepResult {
     record FinalCommitPrepared(FinalCommit finalCommit) implements GenerationStepResult {}
 
     /** @param clean whether PostgreSQL had shut down cleanly, or was never started */
-    record Removed(boolean clean) implements GenerationStepResult {}
+    record Removed(boolean clean, Optional<ContentsReport> contents) implements GenerationStepResult {}
 }

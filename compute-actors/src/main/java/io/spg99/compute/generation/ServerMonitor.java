@@ -48,6 +48,7 @@ final class ServerMonitor {
     private final GenerationSpec spec;
     private final ComputeNode node;
     private final GenerationServer server;
+    private final ContentsMeter contents;
     private final OomScore oomScore;
     private final PollInterval pollInterval = new PollInterval();
 
@@ -83,7 +84,8 @@ final class ServerMonitor {
     private final SlowedWrites slowed = new SlowedWrites();
     private Pacing pacing;
 
-    ServerMonitor(GenerationContext context, GenerationServer server, Config config) {
+    ServerMonitor(GenerationContext context, GenerationServer server, ContentsMeter contents, Config config) {
+        this.contents = contents;
         this.pacing = Pacing.of(WritePace.of(
                 config.getDuration("spg99.compute.recovery-bound"),
                 config.getBytes("spg99.compute.slow-writes-at-lag")));
@@ -168,7 +170,8 @@ final class ServerMonitor {
                                 oomScore.follow(process.pid(), ServerUsage.ofTree(process.pid(), previous)),
                                 figures,
                                 paced,
-                                node.files().evictedNearShare(spec));
+                                node.files().evictedNearShare(spec),
+                                contents.sample());
                     }));
         }
     }
@@ -215,7 +218,8 @@ final class ServerMonitor {
                             pacing.walEnd(),
                             localDiskBytes(),
                             heldBack().or(pacing::reason),
-                            node.cpu().withheld(node.files().run().pgdata(spec))));
+                            node.cpu().withheld(node.files().run().pgdata(spec)),
+                            Optional.of(sampled.contents())));
         });
     }
 

@@ -1,6 +1,7 @@
 package io.spg99.compute.generation;
 
 import io.spg99.compute.generation.InternalCommand.Timer;
+import io.spg99.compute.limit.ContentsReport;
 import io.spg99.compute.server.ComputeNode;
 import io.spg99.compute.server.GenerationCleanup.Saved;
 import io.spg99.compute.server.Trash;
@@ -16,6 +17,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 
 /**
  * The end of a generation: stops its server, waits until no step or process runs, removes its files, and sends Ended.
@@ -90,6 +92,7 @@ final class Shutdown {
     private boolean lacksBuild;
     private boolean failedWarm;
     private boolean endedSent;
+    private Optional<ContentsReport> contents = Optional.empty();
 
     /** When SETTLE began, or when its progress was last reported. */
     private Instant progressReported = Instant.MIN;
@@ -282,7 +285,8 @@ final class Shutdown {
     }
 
     /** @param clean whether the server has shut down cleanly, or has never changed its files */
-    void onRemoved(boolean clean) {
+    void onRemoved(boolean clean, Optional<ContentsReport> lastReport) {
+        contents = lastReport;
         finish(isRequested() && clean, reason());
     }
 
@@ -314,14 +318,16 @@ final class Shutdown {
         Optional<WalProvider.Following> stream = standby.stream();
         boolean mayHaveProcesses = server.mayHaveLeftProcesses();
         BooleanSupplier conclusion = saveShutdownState && isRequested() ? changes.conclusion() : () -> false;
+        Supplier<Optional<ContentsReport>> lastReport = changes.lastReport();
         return () -> {
+            Optional<ContentsReport> report = lastReport.get();
             boolean filesEqualWal = conclusion.getAsBoolean();
             connection.ifPresent(FinalCommit::close);
             stream.ifPresent(WalProvider.Following::stop);
             Saved saved = filesEqualWal ? Saved.FILES : Saved.SHUTDOWN_STATE;
             boolean clean = node.cleanup().remove(spec, saveShutdownState ? saved : Saved.NOTHING, mayHaveProcesses);
             standby.releaseHold();
-            return new GenerationStepResult.Removed(clean);
+            return new GenerationStepResult.Removed(clean, report);
         };
     }
 
@@ -335,7 +341,8 @@ final class Shutdown {
     private void sendEnded(boolean orderly, String reason) {
         endedSent = true;
         context.log().info("generation ended: orderly={} reason={}", orderly, reason);
-        context.owner().tell(new GenerationEvent.Ended(spec.generation(), orderly, reason, lacksBuild, failedWarm));
+        context.owner()
+                .tell(new GenerationEvent.Ended(spec.generation(), orderly, reason, lacksBuild, failedWarm, contents));
     }
 
     private String reason() {

@@ -245,6 +245,10 @@ public final class ReadThroughCaches implements AutoCloseable {
         return agent(pgdata).map(agent -> new StartFiles.CacheLimit(agent.limit(), agent.evictedNearShare()));
     }
 
+    Map<RelationFile, Integer> absentFiles(Path pgdata) {
+        return agent(pgdata).map(ReadThrough::absentSizes).orElse(Map.of());
+    }
+
     boolean needsSnapshotAfter(Path pgdata, Lsn newest) {
         return agent(pgdata).filter(agent -> agent.needsSourceAfter(newest)).isPresent();
     }

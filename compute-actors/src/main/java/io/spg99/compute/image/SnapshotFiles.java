@@ -14,6 +14,7 @@ import io.spg99.snapshot.SnapshotReader;
 import io.spg99.snapshot.SnapshotStore;
 import io.spg99.snapshot.pages.PageSource;
 import io.spg99.snapshot.readthrough.ReadThroughFigures;
+import io.spg99.snapshot.readthrough.RelationFile;
 import io.spg99.snapshot.readthrough.SharedDisk;
 import io.spg99.storage.safekeeper.TimelineBase;
 import java.io.IOException;
@@ -237,6 +238,11 @@ public final class SnapshotFiles implements StartFiles {
     @Override
     public Optional<CacheLimit> cacheLimit(Path pgdata) {
         return caches.limit(pgdata);
+    }
+
+    @Override
+    public Map<RelationFile, Integer> absentFiles(Path pgdata) {
+        return caches.absentFiles(pgdata);
     }
 
     @Override

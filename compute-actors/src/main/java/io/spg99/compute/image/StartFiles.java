@@ -8,6 +8,7 @@ import io.spg99.postgres.confinement.AllowedPaths;
 import io.spg99.postgres.wal.Lsn;
 import io.spg99.postgres.wal.TimelineId;
 import io.spg99.snapshot.readthrough.ReadThroughFigures;
+import io.spg99.snapshot.readthrough.RelationFile;
 import io.spg99.snapshot.readthrough.SharedDisk;
 import io.spg99.storage.safekeeper.TimelineBase;
 import java.io.IOException;
@@ -131,6 +132,11 @@ public interface StartFiles {
     /** Returns empty if nothing of {@code pgdata} is read through. */
     default Optional<CacheLimit> cacheLimit(Path pgdata) {
         return Optional.empty();
+    }
+
+    /** Returns the blocks of each file that the cache creates only when it is first opened. */
+    default Map<RelationFile, Integer> absentFiles(Path pgdata) {
+        return Map.of();
     }
 
     /** Whether the cache of {@code pgdata} can return to its limit only with a later snapshot. Does not block. */

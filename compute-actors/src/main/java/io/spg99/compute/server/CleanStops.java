@@ -28,8 +28,11 @@ public final class CleanStops {
      */
     public record SavedLogins(String version, Instant at, ServerRoles.Agreement shared) {}
 
-    /** @param logins is empty if the next generation must send its logins at once */
-    public record Completed(Settled settled, Optional<SavedLogins> logins) {}
+    /**
+     * @param logins is empty if the next generation must send its logins at once
+     * @param measured whether the database's size was reported
+     */
+    public record Completed(Settled settled, Optional<SavedLogins> logins, boolean measured) {}
 
     /** What the next generation must have in common with the last one. */
     private record Origin(

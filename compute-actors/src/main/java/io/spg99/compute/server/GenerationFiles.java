@@ -5,6 +5,7 @@ import io.spg99.compute.disk.DiskShare;
 import io.spg99.compute.image.Estate;
 import io.spg99.compute.image.ReplicaSnapshot;
 import io.spg99.compute.image.StartFiles;
+import io.spg99.compute.limit.DatabaseFiles;
 import io.spg99.compute.limit.LimitsLibrary;
 import io.spg99.compute.limit.WriteLimits;
 import io.spg99.compute.slot.KeeperSlot;
@@ -204,6 +205,12 @@ public record GenerationFiles(RunDirectory run, StartFiles images, WalProvider w
         return images.cacheLimit(run.pgdata(spec))
                 .map(StartFiles.CacheLimit::evictedNearShare)
                 .orElse(0L);
+    }
+
+    /** Returns the bytes that the storage limit counts. Blocks. */
+    public long databaseBytes(GenerationSpec spec, int database) throws IOException {
+        Path pgdata = run.pgdata(spec);
+        return DatabaseFiles.size(pgdata, database, images.absentFiles(pgdata));
     }
 
     /** Changes the limits of the running server. Blocks briefly. */

@@ -6,6 +6,7 @@ import io.spg99.compute.cpu.CpuFile;
 import io.spg99.compute.disk.DiskShares;
 import io.spg99.compute.image.BaseImages;
 import io.spg99.compute.image.ImageKeys;
+import io.spg99.compute.limit.ChangeFile;
 import io.spg99.compute.limit.LimitsLibrary;
 import io.spg99.compute.limit.WriteLimits;
 import io.spg99.compute.log.TenantLog;
@@ -53,6 +54,7 @@ record ServerConfiguration(
         put(pgdata, "standby.signal", "");
         LimitsLibrary.write(pgdata, WriteLimits.NONE, user);
         PaceFile.create(pgdata, user);
+        ChangeFile.create(pgdata, user);
         CpuFile.create(pgdata, user);
         DiskShares.prepare(pgdata, user);
     }

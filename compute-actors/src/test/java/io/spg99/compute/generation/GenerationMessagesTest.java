@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.spg99.compute.ComputeMessage;
 import io.spg99.compute.job.JobReport;
+import io.spg99.compute.limit.ContentsReport;
 import io.spg99.compute.limit.WriteLimits;
 import io.spg99.compute.log.LogLine;
 import io.spg99.compute.placement.GenerationHost;
@@ -224,7 +225,8 @@ public class GenerationMessagesTest {
                         Optional.empty(),
                         0,
                         Optional.empty(),
-                        Duration.ZERO),
+                        Duration.ZERO,
+                        Optional.empty()),
                 new GenerationEvent.Figures(
                         4, 5, 6, 7, 8, 9, END, Optional.of(Duration.ofNanos(1_234_567)), 10, 11, Duration.ofMillis(12)),
                 new GenerationEvent.Logins(
@@ -253,7 +255,14 @@ public class GenerationMessagesTest {
                                 "SELECT 1",
                                 List.of(0, 11))),
                         Map.of("12.34", true)),
-                new GenerationEvent.Ended(4, false, "failed", true, true),
+                new GenerationEvent.Ended(
+                        4,
+                        false,
+                        "failed",
+                        true,
+                        true,
+                        Optional.of(new ContentsReport(
+                                Optional.of(Instant.ofEpochMilli(1)), Optional.of(new ContentsReport.Size(8192, 1))))),
                 new GenerationEvent.Ended(4, true, "stopped on request"));
         assertEquals(
                 new GenerationEvent.HandOverPrepared(4, Optional.empty()),

@@ -5,7 +5,6 @@ import io.spg99.catalog.database.DatabaseSearch;
 import io.spg99.catalog.database.DatabaseSearch.Order;
 import io.spg99.control.http.ApiError;
 import io.spg99.control.http.ApiRequest;
-import io.spg99.control.http.Responses;
 import io.spg99.control.http.Route;
 import io.spg99.lifecycle.database.DatabaseReply.Described;
 import io.spg99.lifecycle.database.Lifecycle;
@@ -29,7 +28,15 @@ public record AllDatabasesRoutes(DatabaseSearch search, LiveViews live, DeletedD
 
     public List<Route> routes() {
         return List.of(Route.get("/v2/dbs", this::list)
-                .query("search", ApiRequest.LABEL, "state", "sort", DeletedDatabases.DELETED, "limit", "offset"));
+                .query(
+                        "search",
+                        ApiRequest.LABEL,
+                        "state",
+                        "sort",
+                        DeletedDatabases.DELETED,
+                        ChangedSince.NAME,
+                        "limit",
+                        "offset"));
     }
 
     private CompletionStage<HttpResponse> list(ApiRequest request) {
@@ -42,6 +49,7 @@ public record AllDatabasesRoutes(DatabaseSearch search, LiveViews live, DeletedD
             return deleted.all(request, text);
         }
         Optional<Lifecycle> state = TenantDatabases.state(request);
+        ChangedSince changed = ChangedSince.of(request);
         String sort = request.query("sort").orElse(Order.NAME.word());
         boolean descending = sort.startsWith("-");
         int limit = request.limit();
@@ -59,20 +67,22 @@ public record AllDatabasesRoutes(DatabaseSearch search, LiveViews live, DeletedD
                 order,
                 descending && load.isEmpty(),
                 limit,
-                offset);
+                offset,
+                changed.time());
         TextVisibility sight = request.sight();
         return load.map(field -> byLoad(sight, question, field, descending))
-                .orElseGet(() -> byCatalog(sight, question));
+                .orElseGet(() -> byCatalog(sight, question))
+                .thenApply(changed::answer);
     }
 
-    private CompletionStage<HttpResponse> byCatalog(TextVisibility sight, DatabaseSearch.Question question) {
+    private CompletionStage<DatabasePage> byCatalog(TextVisibility sight, DatabaseSearch.Question question) {
         return search.find(question)
                 .thenCompose(found -> live.of(found.rows())
                         .thenCompose(page -> answer(sight, question, found, LiveOrder.sort(page, question))));
     }
 
     /** The catalog knows no load, so all awake databases are asked, whichever page is wanted. */
-    private CompletionStage<HttpResponse> byLoad(
+    private CompletionStage<DatabasePage> byLoad(
             TextVisibility sight, DatabaseSearch.Question question, LoadField field, boolean descending) {
         return search.findWithAllAwake(question)
                 .thenCompose(found -> live.of(found.awake())
@@ -85,11 +95,11 @@ public record AllDatabasesRoutes(DatabaseSearch search, LiveViews live, DeletedD
                         .thenCompose(page -> answer(sight, question, found.others(), page)));
     }
 
-    private CompletionStage<HttpResponse> answer(
+    private CompletionStage<DatabasePage> answer(
             TextVisibility sight, DatabaseSearch.Question question, DatabaseSearch.Found found, List<Described> page) {
         return live.items(page, sight)
-                .thenApply(items -> Responses.ok(new DatabasePage(
-                        items, total(found, question.state()), question.limit(), question.offset(), found.states())));
+                .thenApply(items -> new DatabasePage(
+                        items, total(found, question.state()), question.limit(), question.offset(), found.states()));
     }
 
     private static long total(DatabaseSearch.Found found, Optional<Lifecycle> state) {

@@ -18,6 +18,7 @@ public record CatalogFields(
         return ImportField.addTo(databases, imports, sight)
                 .thenCompose(all -> NextJobField.addTo(all, jobs))
                 .thenCompose(all -> ParentField.update(all, rows))
+                .thenCompose(all -> ChangedSince.includeRecovery(all, rows))
                 .thenCompose(all -> ReadDsnField.addDsn(all, tenants, gatewayAddress));
     }
 }

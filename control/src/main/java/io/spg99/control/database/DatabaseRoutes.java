@@ -73,7 +73,14 @@ public record DatabaseRoutes(
                 Route.post(list, this::create).rightsOf(DatabaseUse.CREATE).body(CREATE),
                 Route.get(list, lists::list)
                         .forBranchKeys()
-                        .query("state", "parent", ApiRequest.LABEL, DeletedDatabases.DELETED, "limit", "offset"),
+                        .query(
+                                "state",
+                                "parent",
+                                ApiRequest.LABEL,
+                                DeletedDatabases.DELETED,
+                                ChangedSince.NAME,
+                                "limit",
+                                "offset"),
                 Route.get(one, request -> failedBranches.explain(request, get(request)))
                         .forBranchKeys(),
                 Route.of(HttpMethods.PATCH, one, this::change)

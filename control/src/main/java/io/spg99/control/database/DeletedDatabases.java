@@ -74,7 +74,7 @@ public record DeletedDatabases(
         if (request.key().isBranchKey()) {
             throw BranchKeyRules.refusal(request.key(), "list deleted databases");
         }
-        for (String other : List.of("state", "parent", "sort")) {
+        for (String other : List.of("state", "parent", "sort", ChangedSince.NAME)) {
             if (request.query(other).isPresent()) {
                 throw ApiError.parameter(other, "does not apply to deleted databases: leave it out");
             }

@@ -2,14 +2,13 @@ package io.spg99.control.database;
 
 import static java.util.concurrent.CompletableFuture.completedStage;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.spg99.catalog.access.ApiKey;
 import io.spg99.catalog.database.DatabaseRows;
-import io.spg99.catalog.sql.RowPage;
 import io.spg99.catalog.tenant.Tenant;
 import io.spg99.control.http.ApiError;
 import io.spg99.control.http.ApiRequest;
 import io.spg99.control.http.PathTargets;
-import io.spg99.control.http.Responses;
 import io.spg99.control.rule.BranchSource;
 import io.spg99.control.rule.BranchSources;
 import io.spg99.lifecycle.database.Lifecycle;
@@ -24,6 +23,8 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
 public record TenantDatabases(
         PathTargets targets, DatabaseRows rows, BranchSources sources, LiveViews live, DeletedDatabases deleted) {
 
+    private record Page(List<ObjectNode> items, long total, int limit, long offset) {}
+
     /** The states by which the list can be filtered. */
     private static final List<Lifecycle> STATES = Arrays.stream(Lifecycle.values())
             .filter(state -> state != Lifecycle.ABSENT && state != Lifecycle.DELETED)
@@ -34,6 +35,7 @@ public record TenantDatabases(
             return deleted.ofTenant(request);
         }
         Optional<Lifecycle> state = state(request);
+        ChangedSince changed = ChangedSince.of(request);
         Labels labels = request.labels();
         int limit = request.limit();
         long offset = request.offset();
@@ -41,10 +43,11 @@ public record TenantDatabases(
         Optional<ApiKey> branchKey = request.caller().filter(ApiKey::isBranchKey);
         return targets.tenant(request)
                 .thenCompose(tenant -> parentFilter(request, tenant)
-                        .thenCompose(parent -> rows.list(tenant.id(), state, parent, branchKey, labels, limit, offset)))
+                        .thenCompose(parent -> rows.list(
+                                tenant.id(), state, parent, branchKey, labels, limit, offset, changed.time())))
                 .thenCompose(page -> live.of(page.items())
                         .thenCompose(described -> live.items(described, request.sight()))
-                        .thenApply(items -> Responses.page(new RowPage<>(items, page.total()), limit, offset)));
+                        .thenApply(items -> changed.answer(new Page(items, page.total(), limit, offset))));
     }
 
     /** A name means the database that has it now. If none has, it means the deleted ones that had it. */

@@ -16,7 +16,7 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
 public record ActivityRoutes(EventRows events) {
 
     private static final List<String> KINDS =
-            List.of(Operation.KIND, "state", "scale_state", "slot", "loss", "job", "takeover");
+            List.of(Operation.KIND, "state", "scale_state", "slot", "loss", "job", "takeover", "storage");
 
     public List<Route> routes() {
         return List.of(Route.get("/v2/activity", this::list).query("kind", "database", "before", "limit"));

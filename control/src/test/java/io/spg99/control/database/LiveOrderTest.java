@@ -35,7 +35,7 @@ class LiveOrderTest {
 
     private static List<String> names(Order order, boolean descending) {
         DatabaseSearch.Question question = new DatabaseSearch.Question(
-                Optional.empty(), "", Labels.NONE, Optional.empty(), order, descending, 10, 0);
+                Optional.empty(), "", Labels.NONE, Optional.empty(), order, descending, 10, 0, Optional.empty());
         return LiveOrder.sort(PAGE.stream().map(Described::new).toList(), question).stream()
                 .map(one -> one.view().name())
                 .toList();

@@ -399,6 +399,9 @@ record CommandRouter(
     }
 
     private Effect<DatabaseEvent, DatabaseState> onGenerationEvent(Existing database, GenerationEvent event) {
+        if (parts.storage.onContents(database, event)) {
+            parts.projection.onStorageStateChanged(database);
+        }
         parts.watch.note(database, event);
         if (parts.standby.keeps(event.generation())) {
             return perform(database, parts.standby.onEvent(database, event));
@@ -535,6 +538,9 @@ record CommandRouter(
             parts.replicas.onPersisted(after, all);
             if (before instanceof Existing from && after instanceof Existing to) {
                 parts.jobs.onPersisted(from, to, all);
+                all.stream()
+                        .filter(DatabaseEvent.WriterSwitched.class::isInstance)
+                        .forEach(switched -> parts.storage.changes().onSwitched(from, switched.at()));
             }
             parts.projection.onPersisted(before, after, all, reason);
             lag.update(after, parts.storage);

@@ -47,6 +47,7 @@ import io.spg99.lifecycle.database.event.DatabaseEvent.WriterSwitched;
 import io.spg99.lifecycle.database.event.Measures;
 import io.spg99.lifecycle.database.event.Replacement;
 import io.spg99.lifecycle.model.Base;
+import io.spg99.lifecycle.model.DatabaseSize;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.Deletion;
 import io.spg99.lifecycle.model.DuePoint;
@@ -103,6 +104,7 @@ public sealed interface DatabaseState extends LifecycleMessage {
      * @param deletion empty unless the database is hidden, or was undeleted
      * @param jobsOnSince when the setting {@code jobs} was last turned on; empty if it never was off
      * @param duePoint empty without a schedule, and while the database sleeps in the state of its newest scheduled point
+     * @param changedAt no change is later, except those of the writers since the last wake; empty if that is not known
      */
     record Existing(
             Lifecycle lifecycle,
@@ -120,7 +122,8 @@ public sealed interface DatabaseState extends LifecycleMessage {
             @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Timelines> past,
             @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Deletion> deletion,
             @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Instant> jobsOnSince,
-            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<DuePoint> duePoint)
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<DuePoint> duePoint,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Instant> changedAt)
             implements DatabaseState {
 
         /** Returns a sleeping database whose timeline exists already. */
@@ -140,6 +143,7 @@ public sealed interface DatabaseState extends LifecycleMessage {
                     0,
                     Optional.empty(),
                     at,
+                    Optional.empty(),
                     Optional.empty(),
                     Optional.empty(),
                     Optional.empty(),
@@ -196,6 +200,11 @@ public sealed interface DatabaseState extends LifecycleMessage {
                     .map(Deletion::historyStart)
                     .filter(usual::isAfter)
                     .orElse(usual);
+        }
+
+        /** Returns the limit for which {@link DatabaseSize} decides its state. */
+        public Optional<Long> storageLimit() {
+            return spec.tunables().limits().maxStorageBytes();
         }
 
         public PointSchedule pointSchedule() {
@@ -293,6 +302,26 @@ public sealed interface DatabaseState extends LifecycleMessage {
             return newest.isEmpty() || event instanceof GenerationStarting || event instanceof TimelineReplaced
                     ? withDue(Optional.of(DuePoint.after(event.at(), schedule)))
                     : this;
+        }
+
+        /**
+         * A writer that was lost can commit until later promises fence it. So the time stays unknown until the next writer
+         * serves or the end of the WAL is archived, and no change is later than that event. A recovery takes effect before
+         * the database's timeline is replaced, so the catalog has its time. A deleted database was in no list.
+         */
+        private Existing changedAfter(DatabaseEvent event) {
+            Optional<Instant> bound = changedAt.or(() -> Optional.of(event.at()));
+            Optional<Instant> next = switch (event) {
+                case GenerationEnded ended -> ended.changedAt();
+                case GenerationFailed _, WakeFailed _ -> Optional.empty();
+                case TimelineReplaced replaced ->
+                    changedAt.filter(_ -> replaced.replacement().kind() == Replacement.Kind.RECOVERY);
+                case TimelineCreated _, GenerationReady _ -> bound;
+                case TimelineMeasured _ -> StoredArchive.of(this, measures()).complete() ? bound : changedAt;
+                case DatabaseUndeleted _ -> changedAt.map(_ -> event.at());
+                default -> changedAt;
+            };
+            return next.equals(changedAt) ? this : with(draft -> draft.changedAt = next);
         }
 
         /** Only the managed configuration renames PostgreSQL's database, so the next writer must apply it. */
@@ -472,6 +501,7 @@ public sealed interface DatabaseState extends LifecycleMessage {
         private Optional<Deletion> deletion;
         private Optional<Instant> jobsOnSince;
         private Optional<DuePoint> duePoint;
+        private Optional<Instant> changedAt;
 
         private Draft(Existing from) {
             createdAt = from.createdAt;
@@ -490,6 +520,7 @@ public sealed interface DatabaseState extends LifecycleMessage {
             deletion = from.deletion;
             jobsOnSince = from.jobsOnSince;
             duePoint = from.duePoint;
+            changedAt = from.changedAt;
         }
 
         private void serves(WriterAddress address, int version) {
@@ -516,7 +547,8 @@ public sealed interface DatabaseState extends LifecycleMessage {
                     past,
                     deletion,
                     jobsOnSince,
-                    duePoint);
+                    duePoint,
+                    changedAt);
         }
     }
 
@@ -536,7 +568,9 @@ public sealed interface DatabaseState extends LifecycleMessage {
             case Existing database ->
                 next == Lifecycle.DELETED
                         ? new Gone()
-                        : apply(database.to(next).scaled(event), event).scheduledAfter(event);
+                        : apply(database.to(next).scaled(event), event)
+                                .scheduledAfter(event)
+                                .changedAfter(event);
         };
     }
 

@@ -13,6 +13,7 @@ import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.IdleTimeout;
 import io.spg99.lifecycle.model.Limits;
 import io.spg99.lifecycle.model.Profile;
+import io.spg99.lifecycle.model.StorageState;
 import io.spg99.lifecycle.model.Tunables;
 import io.spg99.postgres.PostgresMajor;
 import io.spg99.postgres.wal.SafekeeperGroup;
@@ -40,6 +41,9 @@ import java.util.Optional;
  * @param poolMode the default for clients that choose no mode
  * @param minProfileChosen see {@link Tunables}, also for {@code maxProfileChosen}
  * @param walLsn end of the WAL that the quorum has, {@code %X/%X}
+ * @param databaseBytes what the storage limit counts
+ * @param storageState a {@link StorageState#word}
+ * @param changedAt the last change; it lags while the database is awake
  * @param more see {@link Tunables}; the API shows each of these settings as a field
  */
 @JsonNaming(PropertyNamingStrategies.SnakeCaseStrategy.class)
@@ -77,6 +81,9 @@ public record DatabaseView(
         PoolMode poolMode,
         Boolean minProfileChosen,
         Boolean maxProfileChosen,
+        Optional<Long> databaseBytes,
+        Optional<String> storageState,
+        Optional<Instant> changedAt,
         @JsonUnwrapped HistoryView history,
         @JsonUnwrapped ReadersView readers,
         @JsonUnwrapped Limits limits,
@@ -147,6 +154,9 @@ public record DatabaseView(
                 tunables.poolMode(),
                 tunables.minProfileChosen(),
                 tunables.maxProfileChosen(),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
                 HistoryView.of(tunables.retention(), spec.from().map(Copy::source), spec.preparation(), spec.build()),
                 ReadersView.of(tunables.readers()),
                 tunables.limits(),

@@ -10,7 +10,7 @@ import java.util.Optional;
  * One step in the life of a database, as followers of {@code /v2/events} see it.
  *
  * @param kind     {@code state} or {@code scale_state}: the field that has changed; or {@code slot}, {@code loss},
- *                 {@code job} or {@code takeover}
+ *                 {@code job}, {@code takeover} or {@code storage}
  * @param tenant   name of the owner
  * @param from     the value of that field before the change
  * @param to       its value after the change

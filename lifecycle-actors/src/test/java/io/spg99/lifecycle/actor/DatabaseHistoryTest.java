@@ -346,7 +346,8 @@ class DatabaseHistoryTest {
                 new GenerationStarting(2, at),
                 new GenerationReady(2, Samples.WRITER, 1, Optional.empty(), at),
                 new DatabaseEvent.StoppingStarted(2, StopCause.REQUESTED, at),
-                new DatabaseEvent.GenerationEnded(2, true, "stopped", Optional.of(at), Optional.of(archived), at));
+                new DatabaseEvent.GenerationEnded(
+                        2, true, "stopped", Optional.of(at), Optional.of(archived), at, Optional.empty()));
     }
 
     /** Unfinished work is due since the database's creation. The expiry of its history has a later time. */

@@ -550,7 +550,9 @@ class DatabaseTest {
         world.create();
         world.demand();
         failFiveTimes(
-                2, generation -> world.say(new GenerationEvent.Ended(generation, false, "step failed", true, false)));
+                2,
+                generation -> world.say(
+                        new GenerationEvent.Ended(generation, false, "step failed", true, false, Optional.empty())));
         assertEquals(
                 "database \"app\" cannot be started, because the PostgreSQL build bundled is not installed",
                 world.expectPools(PoolsCommand.Refuse.class).answer().message());
@@ -562,7 +564,7 @@ class DatabaseTest {
         world.demand();
         world.prepared(world.expectPrepare(2));
 
-        world.say(new GenerationEvent.Ended(2, false, "step failed", false, true));
+        world.say(new GenerationEvent.Ended(2, false, "step failed", false, true, Optional.empty()));
 
         world.expectRelease(2);
         world.boot(3);

@@ -184,7 +184,13 @@ final class ScheduledDatabase {
                 new DatabaseEvent.GenerationReady(generation, Samples.WRITER, 1, Optional.empty(), start),
                 new DatabaseEvent.StoppingStarted(generation, StopCause.IDLE, until),
                 new DatabaseEvent.GenerationEnded(
-                        generation, true, "stopped", Optional.of(until), Optional.of(measures(generation)), until));
+                        generation,
+                        true,
+                        "stopped",
+                        Optional.of(until),
+                        Optional.of(measures(generation)),
+                        until,
+                        Optional.empty()));
     }
 
     private Measures measures(int archivedGeneration) {

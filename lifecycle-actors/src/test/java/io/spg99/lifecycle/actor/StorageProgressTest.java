@@ -108,7 +108,8 @@ class StorageProgressTest {
                 Optional.empty(),
                 0,
                 Optional.empty(),
-                Duration.ZERO));
+                Duration.ZERO,
+                Optional.empty()));
     }
 
     /** Returns the checkpoint that the Pageserver hears with this end of the WAL. */

@@ -206,6 +206,7 @@ class WriterWatchTest {
                 Optional.empty(),
                 0,
                 Optional.empty(),
-                Duration.ZERO);
+                Duration.ZERO,
+                Optional.empty());
     }
 }

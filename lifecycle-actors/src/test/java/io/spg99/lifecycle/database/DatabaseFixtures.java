@@ -43,7 +43,8 @@ public final class DatabaseFixtures {
                 Optional.empty(),
                 0,
                 Optional.empty(),
-                Duration.ZERO);
+                Duration.ZERO,
+                Optional.empty());
     }
 
     public static GenerationEvent.Load load(
@@ -67,7 +68,8 @@ public final class DatabaseFixtures {
                 Optional.empty(),
                 0,
                 Optional.empty(),
-                Duration.ZERO);
+                Duration.ZERO,
+                Optional.empty());
     }
 
     public static LeaseCommand.Acquire acquire(String gateway, ActorRef<LeaseEvent> replyTo) {

@@ -62,7 +62,8 @@ class DatabaseLoadsTest {
                 end,
                 9,
                 heldBack,
-                Duration.ZERO);
+                Duration.ZERO,
+                Optional.empty());
     }
 
     private Optional<CurrentLoad> after(int second, int generation, long cpuMillis, long walEnd) {

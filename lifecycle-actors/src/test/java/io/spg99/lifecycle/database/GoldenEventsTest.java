@@ -90,7 +90,28 @@ class GoldenEventsTest {
                     state,
                     Samples.EVENTS.stream().filter(kind::isInstance).findFirst().orElseThrow());
         }
-        check(state, ".restored");
+        // The release that wrote the file did not know the time of the last change.
+        Existing now = (Existing) state;
+        check(
+                new Existing(
+                        now.lifecycle(),
+                        now.spec(),
+                        now.base(),
+                        now.generation(),
+                        now.writer(),
+                        now.configured(),
+                        now.failures(),
+                        now.lastError(),
+                        now.createdAt(),
+                        now.lastUsed(),
+                        now.scale(),
+                        now.known(),
+                        now.past(),
+                        now.deletion(),
+                        now.jobsOnSince(),
+                        now.duePoint(),
+                        Optional.empty()),
+                ".restored");
     }
 
     @Test

@@ -51,6 +51,7 @@ public class LifecycleTest {
                         Optional.empty(),
                         Optional.empty(),
                         Optional.empty(),
+                        Optional.empty(),
                         Optional.empty());
         };
     }
@@ -81,6 +82,7 @@ public class LifecycleTest {
                         3)),
                 ready.known(),
                 ready.past(),
+                Optional.empty(),
                 Optional.empty(),
                 Optional.empty(),
                 Optional.empty());
@@ -116,7 +118,7 @@ public class LifecycleTest {
             Existing stopped = (Existing) DatabaseState.transition(
                     in(state),
                     new DatabaseEvent.GenerationEnded(
-                            2, false, "killed", Optional.empty(), Optional.empty(), Samples.AT));
+                            2, false, "killed", Optional.empty(), Optional.empty(), Samples.AT, Optional.empty()));
             assertEquals(ScaleState.STEADY, stopped.scaleState());
             Existing booting =
                     (Existing) DatabaseState.transition(stopped, new DatabaseEvent.GenerationStarting(4, Samples.AT));
@@ -196,7 +198,7 @@ public class LifecycleTest {
         Existing lost = (Existing) DatabaseState.transition(
                 ready,
                 new DatabaseEvent.GenerationEnded(
-                        2, false, "killed", Optional.of(Samples.AT), Optional.empty(), Samples.AT));
+                        2, false, "killed", Optional.of(Samples.AT), Optional.empty(), Samples.AT, Optional.empty()));
         assertEquals(Optional.of("killed"), lost.lastError());
         assertEquals(Optional.empty(), lost.writer());
         assertEquals(Optional.of(Samples.AT), lost.lastUsed());
@@ -212,7 +214,8 @@ public class LifecycleTest {
 
         Existing ended = (Existing) DatabaseState.transition(
                 waiting,
-                new DatabaseEvent.GenerationEnded(2, false, "killed", Optional.empty(), Optional.empty(), Samples.AT));
+                new DatabaseEvent.GenerationEnded(
+                        2, false, "killed", Optional.empty(), Optional.empty(), Samples.AT, Optional.empty()));
 
         assertEquals(Optional.empty(), ended.scaling().failure());
     }

@@ -122,12 +122,13 @@ public final class Samples {
             new GenerationFailed(2, "out of luck", AT),
             new WakeFailed("out of luck, again", AT),
             new StoppingStarted(2, StopCause.IDLE, AT),
-            new GenerationEnded(2, true, "stopped", Optional.of(AT), Optional.empty(), AT),
+            new GenerationEnded(2, true, "stopped", Optional.of(AT), Optional.empty(), AT, Optional.empty()),
             new TimelineMeasured(
                     new Measures(
                             Optional.of(Lsn.parse("0/5000000")),
                             Optional.of(Lsn.parse("0/4000000")),
                             Optional.of(123L),
+                            Optional.empty(),
                             Optional.empty(),
                             Optional.empty(),
                             Optional.empty(),

@@ -8,9 +8,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.harness.DevProcess;
+import io.spg99.harness.client.ApiClient;
+import io.spg99.harness.client.EventFollower;
 import io.spg99.harness.client.Metrics;
 import io.spg99.testrules.Slow;
 import io.spg99.testrules.WaitLimits;
+import io.spg99.tests.support.Cli;
+import io.spg99.tests.support.FirstColumn;
 import io.spg99.tests.support.SharedDev;
 import java.sql.Connection;
 import java.sql.DriverManager;
@@ -40,7 +44,7 @@ class DatabaseLimitsIT {
 
     @AfterEach
     void deleteDatabases() {
-        for (String name : List.of("limited-branch", "limited")) {
+        for (String name : List.of("limited-branch", "limited", "growing")) {
             dev.api().delete(DBS + name + "?force=true&purge=true&if_exists=true");
         }
     }
@@ -82,6 +86,58 @@ class DatabaseLimitsIT {
         Metrics metrics = new Metrics(dev.api().text("/metrics"));
         assertTrue(metrics.sum("spg99_storage_limit_refusals_total") >= 4, metrics.text());
         assertTrue(metrics.sum("spg99_wal_rate_wait_seconds_total") > 0, metrics.text());
+    }
+
+    @Test
+    void whenADatabaseNearsItsLimit_thenItsSizeItsStateAndOneEventForEachStepSaySo() throws Exception {
+        try (EventFollower events = dev.api().follow()) {
+            send(201, "PUT", "growing", "{'max_storage_bytes':'15MB'}");
+            try (Connection session = connect("growing")) {
+                execute(session, "CREATE TABLE t (body text) WITH (autovacuum_enabled = off)");
+                execute(session, LOAD);
+                awaitDatabase(
+                        "growing", json -> json.path("storage_state").asText().equals("nearly_full"));
+                assertThrows(SQLException.class, () -> execute(session, LOAD));
+                awaitDatabase(
+                        "growing", json -> json.path("storage_state").asText().equals("full"));
+                assertFull(session);
+            }
+            dev.api().stop("demo", "growing");
+            dev.api().awaitSnapshot("demo", "growing", WaitLimits.HANG);
+
+            // This server opens few of its files.
+            try (Connection session = connect("growing")) {
+                execute(session, "COMMENT ON TABLE t IS 'full'");
+            }
+            dev.api().stop("demo", "growing");
+            JsonNode asleep = dev.api().database("demo", "growing");
+            assertEquals("full", asleep.path("storage_state").asText());
+            try (Connection session = connect("growing")) {
+                long own = FirstColumn.number(session, "SELECT pg_database_size(current_database())");
+                long shared = asleep.path("database_bytes").asLong() - own;
+                assertTrue(shared > 200_000 && shared < 1_000_000, "shared=" + shared);
+                execute(session, "TRUNCATE t");
+            }
+            dev.api().stop("demo", "growing");
+            send(200, "PATCH", "growing", "{'max_storage_bytes':'9MB'}");
+
+            await().atMost(WaitLimits.HANG)
+                    .untilAsserted(() -> assertEquals(
+                            List.of("ok nearly_full", "nearly_full full", "full ok", "ok nearly_full"),
+                            events.steps(asleep.path("id").asText(), "storage").stream()
+                                    .map(step -> step.from() + " " + step.to())
+                                    .toList()));
+        }
+        String listed = new Cli(dev)
+                .run("db", "list", "demo", "--changed-since", "1h")
+                .good()
+                .out();
+        assertTrue(listed.contains("demo/growing") && listed.contains("CHANGED"), listed);
+        for (String wrong : List.of("2026-01-01T10:00:00", "2999-01-01", "soon", "1h&deleted=true")) {
+            ApiClient.Answer refused = dev.api().get("/v2/dbs?changed_since=" + wrong);
+            assertEquals(400, refused.status(), wrong);
+            assertTrue(refused.body().toString().contains("changed_since"), refused::toString);
+        }
     }
 
     private void send(int status, String method, String path, String body) {

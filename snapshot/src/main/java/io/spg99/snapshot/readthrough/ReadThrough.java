@@ -20,6 +20,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 import java.util.function.ToIntFunction;
+import java.util.stream.Collectors;
 
 /**
  * The agent of one data directory: it fetches the blocks that PostgreSQL's processes ask for, and writes them into
@@ -263,6 +264,11 @@ public final class ReadThrough implements AutoCloseable {
     /** Returns the listed files that are not in the data directory yet, and so are the same as in the source. */
     public List<RelationFile> absent() {
         return map.absent();
+    }
+
+    /** Returns the same files with their sizes in blocks. */
+    public Map<RelationFile, Integer> absentSizes() {
+        return absent().stream().collect(Collectors.toMap(file -> file, file -> map.blocks(map.require(file))));
     }
 
     /**

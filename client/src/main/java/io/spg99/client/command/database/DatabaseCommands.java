@@ -48,10 +48,13 @@ public final class DatabaseCommands {
                         .option("--state STATE", "List only databases in this state, such as asleep, awake or error.")
                         .option(LabelSelector.FORM, "Only the databases with this label. If repeated, all must match.")
                         .option("--tenant TENANT", "Only the databases of this tenant, like the argument.")
+                        .option(
+                                DatabaseListing.CHANGED_SINCE + " TIME",
+                                "Only those that have changed since then, or are awake.")
                         .option("--wide", "Print all columns on a terminal too, as a pipe gets them.")
                         .option("--deleted", "List the deleted databases that can be undeleted.")
                         .option("--watch", WATCH)
-                        .examples("", "acme --state ready", "--label plan=pro", "--deleted"),
+                        .examples("", "acme --state ready", "--label plan=pro", "--changed-since 24h", "--deleted"),
                 SettingOptions.addTo(Watch.optional(PostgresOptions.addTo(
                                 Command.of(
                                         "db create",
@@ -126,9 +129,14 @@ public final class DatabaseCommands {
         if (call.has("--watch")) {
             Watch.untilInterrupted(call, output -> print(call, output, DatabaseListing.databases(call, state)));
         }
+        Optional<String> next =
+                call.value(DatabaseListing.CHANGED_SINCE).map(_ -> DatabaseListing.nextChangedSince(call));
         List<Json> found = DatabaseListing.databases(call, state);
         print(call, call.output(), found);
-        if (found.isEmpty() && call.has(LabelSelector.OPTION)) {
+        if (next.isPresent()) {
+            call.say("%sTo miss no later change, use --changed-since %s next time."
+                    .formatted(found.isEmpty() ? "No database matches. " : "", next.get()));
+        } else if (found.isEmpty() && call.has(LabelSelector.OPTION)) {
             call.say("No database on %s matches %s%s."
                     .formatted(
                             call.serverUrl(),

@@ -50,8 +50,8 @@ public final class DeletionCommands {
     }
 
     static void list(Call call) {
-        if (call.has("--state") || call.has("--watch")) {
-            throw Failure.wrongCall("--deleted works with neither --state nor --watch");
+        if (call.has("--state") || call.has("--watch") || call.has(DatabaseListing.CHANGED_SINCE)) {
+            throw Failure.wrongCall("--deleted does not work with --state, --watch or --changed-since");
         }
         String path = call.argumentOrTenant()
                 .map(tenant -> Api.path("v2", "tenants", tenant, "dbs"))

@@ -111,6 +111,7 @@ public sealed interface DatabaseEvent extends LifecycleMessage {
      * @param reason what happened
      * @param lastUsed when the database was last used, if that is known
      * @param measures what is known of the timeline; empty in events of older releases
+     * @param changedAt the database's last change; empty if a writer may have made a later one, or still can
      */
     record GenerationEnded(
             int generation,
@@ -118,7 +119,8 @@ public sealed interface DatabaseEvent extends LifecycleMessage {
             String reason,
             Optional<Instant> lastUsed,
             @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Measures> measures,
-            Instant at)
+            Instant at,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Instant> changedAt)
             implements DatabaseEvent {}
 
     /**

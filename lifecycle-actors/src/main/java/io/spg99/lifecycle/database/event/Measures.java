@@ -2,6 +2,7 @@ package io.spg99.lifecycle.database.event;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.spg99.compute.slot.SlotReport;
+import io.spg99.lifecycle.model.DatabaseSize;
 import io.spg99.postgres.wal.Lsn;
 import java.time.Duration;
 import java.time.Instant;
@@ -30,9 +31,11 @@ public record Measures(
         Optional<List<SlotReport.Slot>> slots,
         Optional<List<String>> subscriptions,
         Optional<Backdating> backdating,
-        Optional<SnapshotWait> snapshotWait) {
+        Optional<SnapshotWait> snapshotWait,
+        Optional<DatabaseSize> size) {
 
     public static final Measures NONE = new Measures(
+            Optional.empty(),
             Optional.empty(),
             Optional.empty(),
             Optional.empty(),
@@ -89,7 +92,8 @@ public record Measures(
                 slots.or(before::slots),
                 subscriptions.or(before::subscriptions),
                 backdating.or(before::backdating),
-                snapshotWait.or(before::snapshotWait));
+                snapshotWait.or(before::snapshotWait),
+                size.or(before::size));
     }
 
     /** Returns the earliest time that the WAL can show for a commit that was made at {@code start} or later. */
@@ -128,12 +132,28 @@ public record Measures(
                 slots,
                 subscriptions,
                 backdating,
+                Optional.of(changed),
+                size);
+    }
+
+    public Measures with(DatabaseSize changed) {
+        return new Measures(
+                walEnd,
+                snapshotEnd,
+                storedBytes,
+                live,
+                archive,
+                trim,
+                slots,
+                subscriptions,
+                backdating,
+                snapshotWait,
                 Optional.of(changed));
     }
 
     public Measures withBackdating(Optional<Backdating> note) {
         return new Measures(
-                walEnd, snapshotEnd, storedBytes, live, archive, trim, slots, subscriptions, note, snapshotWait);
+                walEnd, snapshotEnd, storedBytes, live, archive, trim, slots, subscriptions, note, snapshotWait, size);
     }
 
     public Measures withWalEnd(Lsn end) {
@@ -147,7 +167,8 @@ public record Measures(
                 slots,
                 subscriptions,
                 backdating,
-                snapshotWait);
+                snapshotWait,
+                size);
     }
 
     /** A second Pageserver may report a snapshot late, after the first has reported a newer one. */
@@ -162,7 +183,8 @@ public record Measures(
                 slots,
                 subscriptions,
                 backdating,
-                snapshotWait);
+                snapshotWait,
+                size);
     }
 
     public Measures withStoredBytes(long bytes) {
@@ -176,7 +198,8 @@ public record Measures(
                 slots,
                 subscriptions,
                 backdating,
-                snapshotWait);
+                snapshotWait,
+                size);
     }
 
     public Measures withSlots(List<SlotReport.Slot> changed) {
@@ -190,7 +213,8 @@ public record Measures(
                 Optional.of(List.copyOf(changed)),
                 subscriptions,
                 backdating,
-                snapshotWait);
+                snapshotWait,
+                size);
     }
 
     public Measures withSubscriptions(List<String> names) {
@@ -204,7 +228,8 @@ public record Measures(
                 slots,
                 Optional.of(List.copyOf(names)),
                 backdating,
-                snapshotWait);
+                snapshotWait,
+                size);
     }
 
     public Measures with(Live changed) {
@@ -218,7 +243,8 @@ public record Measures(
                 slots,
                 subscriptions,
                 backdating,
-                snapshotWait);
+                snapshotWait,
+                size);
     }
 
     public Measures with(Archive changed) {
@@ -232,7 +258,8 @@ public record Measures(
                 slots,
                 subscriptions,
                 backdating,
-                snapshotWait);
+                snapshotWait,
+                size);
     }
 
     public Measures with(Trim changed) {
@@ -246,6 +273,7 @@ public record Measures(
                 slots,
                 subscriptions,
                 backdating,
-                snapshotWait);
+                snapshotWait,
+                size);
     }
 }

@@ -252,13 +252,21 @@ public final class CatalogProjection {
     public DatabaseStep.Go onMeasured(Existing database) {
         return switch (database.lifecycle()) {
             case STOPPED, ERROR -> persistMeasures(database);
-            case READY ->
-                DatabaseStep.act(() -> {
-                    measuresDue = true;
-                    project(database);
-                });
+            case READY -> DatabaseStep.act(() -> persistAfterProjection(database));
             case ABSENT, CREATING, BOOTING, STOPPING, DELETING, DELETED -> DatabaseStep.NOTHING;
         };
+    }
+
+    /** The event is published when the new state is persisted. The end of a generation does that anyway. */
+    public void onStorageStateChanged(Existing database) {
+        if (database.lifecycle() == Lifecycle.READY) {
+            persistAfterProjection(database);
+        }
+    }
+
+    private void persistAfterProjection(Existing database) {
+        measuresDue = true;
+        project(database);
     }
 
     private DatabaseStep.Go persistMeasures(Existing database) {

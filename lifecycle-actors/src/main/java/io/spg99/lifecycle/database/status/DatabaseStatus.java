@@ -154,7 +154,8 @@ public final class DatabaseStatus {
                 connections + demand.readSessions(),
                 demand.isWakeDeferred(),
                 trouble(database),
-                autoscaling.lastDecision());
+                autoscaling.lastDecision(),
+                storage.changes().shown(database));
         String worker = actor.nodeOf(database.generation());
         return live.view(database, worker, actor.services().enforced(), history(database), readers(database));
     }

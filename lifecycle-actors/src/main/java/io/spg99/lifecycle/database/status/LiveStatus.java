@@ -5,6 +5,7 @@ import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.database.Timelines;
 import io.spg99.lifecycle.database.event.Measures;
 import io.spg99.lifecycle.database.timeline.HistoryPlan;
+import io.spg99.lifecycle.model.DatabaseSize;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.IdleTimeout;
 import io.spg99.lifecycle.model.Tunables;
@@ -31,7 +32,8 @@ record LiveStatus(
         int connections,
         boolean wanted,
         Optional<String> trouble,
-        Optional<String> decision) {
+        Optional<String> decision,
+        Optional<Instant> changedAt) {
 
     DatabaseView view(Existing database, String worker, boolean enforced, HistoryView history, ReadersView readers) {
         DatabaseSpec spec = database.spec();
@@ -77,6 +79,9 @@ record LiveStatus(
                 tunables.poolMode(),
                 tunables.minProfileChosen(),
                 tunables.maxProfileChosen(),
+                all.size().map(DatabaseSize::bytes),
+                all.size().map(size -> size.stateUnder(database.storageLimit()).word()),
+                changedAt,
                 history,
                 readers,
                 tunables.limits(),

@@ -7,6 +7,7 @@ import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.database.ScaleState;
 import io.spg99.lifecycle.database.event.DatabaseEvent;
 import io.spg99.lifecycle.model.DatabaseSpec;
+import io.spg99.lifecycle.model.StorageState;
 import io.spg99.lifecycle.view.FeedReport;
 import io.spg99.lifecycle.view.LongOperation;
 import io.spg99.lifecycle.view.StateChange;
@@ -79,6 +80,9 @@ public final class StateChangePublisher {
                     .forEach(loss -> note(
                             before, after, "loss", loss.kind(), "lost", loss.message(), Optional.of(replacing.id()))));
         }
+        if (before instanceof Existing from && after instanceof Existing to) {
+            noteStorage(from, to);
+        }
         noteState(before, after, reason, operation.map(LongOperation::id));
         if (before instanceof Existing from && after instanceof Existing to && from.scaleState() != to.scaleState()) {
             noteScale(from, events, reason);
@@ -93,6 +97,25 @@ public final class StateChangePublisher {
                         Optional.empty());
             }
         }
+    }
+
+    private void noteStorage(Existing before, Existing after) {
+        StorageState from = before.measures()
+                .size()
+                .map(size -> size.stateUnder(before.storageLimit()))
+                .orElse(StorageState.OK);
+        Optional<Long> limit = after.storageLimit();
+        after.measures()
+                .size()
+                .filter(size -> size.stateUnder(limit) != from)
+                .ifPresent(size -> note(
+                        before,
+                        after,
+                        "storage",
+                        from.word(),
+                        size.stateUnder(limit).word(),
+                        size.describeUnder(limit),
+                        Optional.empty()));
     }
 
     private void noteState(DatabaseState before, DatabaseState after, String reason, Optional<String> operationId) {

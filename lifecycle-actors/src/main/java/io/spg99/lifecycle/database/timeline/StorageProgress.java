@@ -3,6 +3,7 @@ package io.spg99.lifecycle.database.timeline;
 import io.spg99.base.time.ClusterClock;
 import io.spg99.compute.generation.GenerationCommand;
 import io.spg99.compute.generation.GenerationEvent;
+import io.spg99.compute.limit.ContentsReport;
 import io.spg99.compute.slot.SlotReport;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.HistoryServices;
@@ -20,6 +21,8 @@ import io.spg99.lifecycle.database.event.SnapshotWait;
 import io.spg99.lifecycle.database.message.DatabaseTimer;
 import io.spg99.lifecycle.database.message.HistoryEvent;
 import io.spg99.lifecycle.model.Base;
+import io.spg99.lifecycle.model.DatabaseSize;
+import io.spg99.lifecycle.model.StorageState;
 import io.spg99.postgres.wal.Lsn;
 import io.spg99.postgres.wal.WalHistory;
 import io.spg99.storage.history.WalContents;
@@ -59,12 +62,15 @@ public final class StorageProgress {
 
     private record PlannedGap(long bytes, Instant until) {}
 
+    private record SizeReport(int generation, ContentsReport.Size size) {}
+
     private final DatabaseContext actor;
     private final Computes computes;
     private final QuorumChild quorum;
     private final ActorRef<PageserverReply> pageserverReplies;
 
     private final SnapshotDelay delay;
+    private final ReportedChanges changes = new ReportedChanges();
 
     private Measures measures = Measures.NONE;
 
@@ -83,6 +89,9 @@ public final class StorageProgress {
     private Optional<GenerationEvent.Load> lastLoad = Optional.empty();
 
     private Optional<PlannedGap> plannedGap = Optional.empty();
+
+    /** A writer repeats its last measurement in each report. */
+    private Optional<SizeReport> lastSize = Optional.empty();
 
     public StorageProgress(DatabaseContext actor, Computes computes, QuorumChild quorum) {
         this.actor = actor;
@@ -257,6 +266,45 @@ public final class StorageProgress {
     /** The commits that the archive lacks so far are not meant to be there yet, so they are no lag. */
     public void onUploadDelayed() {
         unarchivedSince = Optional.empty();
+    }
+
+    public ReportedChanges changes() {
+        return changes;
+    }
+
+    /** Notes what any generation reports about the contents. Returns true if the storage state is another one now. */
+    public boolean onContents(Existing database, GenerationEvent event) {
+        Optional<ContentsReport> report = switch (event) {
+            case GenerationEvent.Load load -> load.contents();
+            case GenerationEvent.Ended ended -> {
+                changes.onEnded(ended);
+                yield ended.contents();
+            }
+            default -> Optional.empty();
+        };
+        report.ifPresent(changes::onReport);
+        return report.flatMap(ContentsReport::size)
+                .map(size -> new SizeReport(event.generation(), size))
+                .filter(size -> computes.isWriter(size.generation()) && !lastSize.equals(Optional.of(size)))
+                .map(size -> onSize(database, size))
+                .orElse(false);
+    }
+
+    private boolean onSize(Existing database, SizeReport report) {
+        long refusalsBefore = lastSize.filter(last -> last.generation() == report.generation())
+                .map(last -> last.size().refusals())
+                .orElse(0L);
+        lastSize = Optional.of(report);
+        Optional<Long> limit = database.storageLimit();
+        Optional<DatabaseSize> before = known(database).size();
+        DatabaseSize size =
+                DatabaseSize.after(before, report.size().bytes(), report.size().refusals() > refusalsBefore, limit);
+        measures = measures.with(size);
+        return size.state()
+                != database.measures()
+                        .size()
+                        .map(stored -> stored.stateUnder(limit))
+                        .orElse(StorageState.OK);
     }
 
     public void onSlots(List<SlotReport.Slot> slots) {

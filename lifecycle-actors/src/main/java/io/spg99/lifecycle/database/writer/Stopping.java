@@ -518,7 +518,14 @@ public final class Stopping {
     public GenerationEnded generationEnded(Existing database, boolean orderly, String reason) {
         Optional<Measures> measures =
                 Optional.of(storage.reported()).filter(reported -> !reported.equals(Measures.NONE));
-        return new GenerationEnded(database.generation(), orderly, reason, demand.lastUsed(), measures, actor.now());
+        return new GenerationEnded(
+                database.generation(),
+                orderly,
+                reason,
+                demand.lastUsed(),
+                measures,
+                actor.now(),
+                storage.changes().atEnd(database).filter(_ -> orderly));
     }
 
     /** Runs whenever the database is left without a writer. It then leaves the node, wakes again, or waits. */

@@ -71,7 +71,8 @@ class LoadWatchTest {
                     Optional.empty(),
                     0,
                     Optional.of("limited"),
-                    Duration.ofSeconds(second));
+                    Duration.ofSeconds(second),
+                    Optional.empty());
             watch.add(load, 0, START.plusSeconds(second));
         }
 

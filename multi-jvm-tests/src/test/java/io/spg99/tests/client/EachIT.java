@@ -16,6 +16,7 @@ import io.spg99.testrules.WaitLimits;
 import io.spg99.tests.support.Cli;
 import io.spg99.tests.support.Cli.Outcome;
 import io.spg99.tests.support.FirstColumn;
+import io.spg99.tests.support.InstalledTools;
 import io.spg99.tests.support.OwnTenant;
 import io.spg99.tests.support.SharedDev;
 import java.io.IOException;
@@ -144,6 +145,87 @@ class EachIT {
         assertEquals(
                 (shop.name() + "/crm,\"\"").length() + 60_000_000,
                 lines.getLast().length());
+    }
+
+    private void awaitSleep(String... databases) {
+        Awaitility.await().until(() -> Stream.of(databases).map(this::state).allMatch("stopped"::equals));
+    }
+
+    private void stop(String... databases) {
+        Stream.of(databases).forEach(database -> dev.api().post(shop.path(database) + "/stop", ""));
+        awaitSleep(databases);
+    }
+
+    private Outcome driftSince(String time) throws IOException, InterruptedException {
+        Outcome outcome =
+                cli.run("each", shop.name() + "/*", "--label", "plan=pro", "--changed-since", time, "--diff", "app");
+        return new Outcome(outcome.exitCode(), outcome.out().replace(shop.name() + "/", ""), outcome.err());
+    }
+
+    private static String nextTime(Outcome outcome) {
+        return outcome.err().replaceFirst("(?s).*use --changed-since (\\S+) next time.*", "$1");
+    }
+
+    @Test
+    void aNightlyDiffGroupsTheLabelledCustomers_andWakesOnlyThoseThatHaveChanged() throws Exception {
+        assumeTrue(Files.exists(InstalledTools.directory("bin").resolve("pg_dump")), "needs pg_dump: run .ci/install");
+        shop.execute("app", "CREATE TABLE invoice (id int)");
+        for (String customer : List.of("ada", "bob", "eve")) {
+            shop.put(customer, "{\"from\": {\"database\": \"app\"}, \"labels\": {\"plan\": \"pro\"}}");
+        }
+        shop.put("unlabelled", "{}");
+        awaitSleep("ada", "bob", "eve");
+        shop.execute("ada", "CREATE INDEX extra ON invoice (id)");
+        shop.execute("bob", "CREATE INDEX extra ON invoice (id)");
+        stop("app", "ada", "bob");
+
+        Outcome first = driftSince("1970-01-01");
+
+        assertEquals(3, first.exitCode(), first::toString);
+        assertEquals("""
+                1 database has the schema of app.
+
+                2 databases differ in the same way: ada, bob
+                @@ INDEX public.extra @@
+                +CREATE INDEX extra ON public.invoice USING btree (id);
+                """, first.out());
+
+        awaitSleep("app", "ada", "bob", "eve");
+        Outcome quiet = driftSince(nextTime(first)).good();
+        assertTrue(quiet.err().contains("No database that matches"), quiet::toString);
+
+        shop.execute("ada", "DROP INDEX extra");
+        stop("ada");
+        JsonNode generation = shop.get("bob").body().get("generation");
+        assertEquals(
+                "1 database has the schema of app.\n",
+                driftSince(nextTime(quiet)).good().out());
+        assertEquals(generation, shop.get("bob").body().get("generation"));
+    }
+
+    @Test
+    void aBranchHasItsParentsRunAfterAResetFromThatParent_butNotAfterOneFromAnotherDatabase(@TempDir Path files)
+            throws Exception {
+        String[] words = {
+            "each", shop.name() + "/app*", "--state=" + files.resolve("v.jsonl"), "--allow-unconnected", "-y", "--", "true"
+        };
+        shop.put("other", "{}");
+        cli.run(words).good();
+        for (String source : List.of("app", "other")) {
+            String branch = "app_from_" + source;
+            shop.put(branch, "{\"from\": {\"database\": \"app\"}}");
+            awaitSleep(branch);
+            ApiClient.Answer reset = dev.api()
+                    .post(shop.path(branch) + "/restore", "{\"from\": {\"database\": \"%s\"}}".formatted(source));
+            assertEquals(2, reset.status() / 100, reset::toString);
+            Awaitility.await()
+                    .until(() -> !shop.get(branch).body().path("restoring").asBoolean());
+        }
+
+        Outcome outcome = cli.run(words);
+
+        assertTrue(outcome.out().contains("2 succeeded (1 earlier), 1 with an unknown outcome"), outcome::toString);
+        assertTrue(outcome.out().contains("parent\n  " + shop.name() + "/app_from_other\n"), outcome::toString);
     }
 
     @Test

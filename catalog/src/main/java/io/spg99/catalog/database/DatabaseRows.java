@@ -206,14 +206,14 @@ public final class DatabaseRows {
         SqlConditions wanted = new SqlConditions().and("d.tenant_id = ?", tenantId);
         LabelFilter.addTo(wanted, labels);
         state.ifPresent(shown -> wanted.and(ImportRows.hasState(shown), shown.word()));
-        wanted.andIfPresent("""
-                ? IN (coalesce(d.view ->> 'parent_id', d.spec #>> '{from,source,databaseId}'),
-                      coalesce(d.view ->> 'parent', d.spec #>> '{from,source,databaseName}'))""", parent);
         branchKey.ifPresent(key -> wanted.and(
                 "d.id IN (SELECT database_id FROM catalog.key_branch WHERE key_name = ? AND parent_id = ?)",
                 key.name(),
                 key.parent().map(ApiKey.Parent::id).orElse("")));
         return sql.ofTenant(tenantId).transaction(connection -> {
+            if (parent.isPresent()) {
+                wanted.andIfPresent(hasParent(connection, parent.get()), parent);
+            }
             ChangeFilter.addTo(wanted, connection, changedSince);
             // Only the IDs are sorted, because the rows are wide.
             String order = " ORDER BY d.created_at, d.id";
@@ -228,6 +228,16 @@ public final class DatabaseRows {
                             : queryPlannedEachTime(connection, count, NUMBER, wanted.values())
                                     .getFirst());
         });
+    }
+
+    /** An index finds the branches of an existing database, which {@code spg99 each} asks for before each run. */
+    private static String hasParent(Connection connection, String idOrName) throws SQLException {
+        boolean exists = !queryPlannedEachTime(
+                        connection, "SELECT 1 FROM catalog.database WHERE id = ?", NUMBER, idOrName)
+                .isEmpty();
+        return exists ? "d.spec #>> '{from,source,databaseId}' = ?" : """
+                ? IN (coalesce(d.view ->> 'parent_id', d.spec #>> '{from,source,databaseId}'),
+                      coalesce(d.view ->> 'parent', d.spec #>> '{from,source,databaseName}'))""";
     }
 
     /**

@@ -206,8 +206,16 @@ class EachIT {
     @Test
     void aBranchHasItsParentsRunAfterAResetFromThatParent_butNotAfterOneFromAnotherDatabase(@TempDir Path files)
             throws Exception {
+        assumeTrue(Program.succeeds("psql", "--version"), "psql is not installed");
         String[] words = {
-            "each", shop.name() + "/app*", "--state=" + files.resolve("v.jsonl"), "--allow-unconnected", "-y", "--", "true"
+            "each",
+            shop.name() + "/app*",
+            "--state=" + files.resolve("v.jsonl"),
+            "-y",
+            "--",
+            "psql",
+            "-Xc",
+            "CREATE TABLE t ()"
         };
         shop.put("other", "{}");
         cli.run(words).good();

@@ -27,17 +27,20 @@ public final class ScaleBench extends Benchmark {
         WAL,
         MOVE,
         SLEEPING,
-        BYTES
+        BYTES,
+        CUSTOMERS
     }
 
     @Option(
             names = "--rows",
             split = ",",
             paramLabel = "ROW",
-            description = "What to measure: wal, move, sleeping, bytes (default: all).")
+            description = "What to measure: wal, move, sleeping, bytes, customers (default: all).")
     private Set<Row> rows = EnumSet.allOf(Row.class);
 
-    @Option(names = "--rounds", description = "Interleaved rounds of wal and move (default: ${DEFAULT-VALUE}).")
+    @Option(
+            names = "--rounds",
+            description = "Interleaved rounds of wal, move and customers (default: ${DEFAULT-VALUE}).")
     private int rounds = 4;
 
     @Option(
@@ -63,7 +66,7 @@ public final class ScaleBench extends Benchmark {
 
     @Option(
             names = "--databases",
-            description = "Databases of the large platform of sleeping (default: ${DEFAULT-VALUE}).")
+            description = "Databases of the large platform of sleeping and customers (default: ${DEFAULT-VALUE}).")
     private int databases = 100000;
 
     @Option(
@@ -78,7 +81,7 @@ public final class ScaleBench extends Benchmark {
     @Option(
             names = "--lists",
             description =
-                    "Measured lists of each kind in sleeping, after as many to warm up (default: ${DEFAULT-VALUE}).")
+                    "Measured lists of each kind in sleeping and customers, after as many to warm up (default: ${DEFAULT-VALUE}).")
     private int lists = 50;
 
     /** With the default, the pages that are only partly filled add less than a percent. */
@@ -87,13 +90,26 @@ public final class ScaleBench extends Benchmark {
             description = "Copies of a database whose rows are measured in bytes (default: ${DEFAULT-VALUE}).")
     private int copies = 2000;
 
+    @Option(names = "--changed", description = "Databases of customers that change (default: ${DEFAULT-VALUE}).")
+    private int changed = 20;
+
+    @Option(
+            names = "--hours",
+            description =
+                    "Hours of last month in which each database of customers has usage (default: ${DEFAULT-VALUE}).")
+    private int hours = 4;
+
     @Override
     public void checkOptions() {
+        refuseIf(
+                rows.contains(Row.CUSTOMERS) && !CustomerWork.isPossible(databases, changed, hours),
+                "For customers, --changed must be from 1 to 98, --databases at least 10 above it, and --hours from 1 to 672.");
         refuseIf(
                 rounds < 1 || seconds < 1 || rate < 1 || clients < 1 || wakes < 1 || lists < 1 || copies < 1,
                 "--rounds, --seconds, --rate, --clients, --wakes, --lists and --copies must be at least 1.");
         refuseIf(
-                few <= SleepingWork.used(wakes) || databases <= few || databases > MOST_DATABASES,
+                (rows.contains(Row.SLEEPING) && (few <= SleepingWork.used(wakes) || databases <= few))
+                        || databases > MOST_DATABASES,
                 "With %d wakes, --few must be above %d. --databases must be above --few, and at most %d."
                         .formatted(wakes, SleepingWork.used(wakes), MOST_DATABASES));
         PgBenchTables.megabytes(spec, size);
@@ -116,6 +132,9 @@ public final class ScaleBench extends Benchmark {
         }
         if (rows.contains(Row.BYTES)) {
             SleepingBytes.print(directory.resolve("bytes"), copies);
+        }
+        if (rows.contains(Row.CUSTOMERS)) {
+            new CustomerWork(databases, changed, hours, lists, rounds).compare(directory.resolve("customers"));
         }
     }
 }

@@ -122,9 +122,9 @@ record SleepingWork(int few, int many, int wakes, int lists) {
             small.useAndSleep();
             large.useAndSleep();
             BulkCopies copies = addCopies(large);
-            awaitIdle("the copies", large);
+            awaitIdle("the copies", large.dev);
             both.forEach(Platform::restart);
-            awaitIdle("the restart", large);
+            awaitIdle("the restart", large.dev);
             measure(both);
             large.wake(copies.last(), "CREATE TABLE proof AS SELECT 1");
             System.out.printf(
@@ -167,9 +167,9 @@ record SleepingWork(int few, int many, int wakes, int lists) {
     }
 
     /** The Pageserver replays the rows of the copies, and each Safekeeper reads all its control files after a start. */
-    private static void awaitIdle(String after, Platform platform) throws IOException, InterruptedException {
+    static void awaitIdle(String after, DevProcess dev) throws IOException, InterruptedException {
         Instant begin = Instant.now();
-        ProcessorTime.Reading used = () -> ProcessorTime.of(ProcessorTime.all(platform.dev));
+        ProcessorTime.Reading used = () -> ProcessorTime.of(ProcessorTime.all(dev));
         double cores;
         do {
             // A Safekeeper pauses for three seconds before it reads most of them.

@@ -76,9 +76,19 @@ public final class BulkCopies {
     private final Names original;
     private final List<Names> copies = new ArrayList<>();
 
-    private BulkCopies(DevProcess dev, Names original) {
+    private BulkCopies(DevProcess dev, DatabaseFleet.Member member) {
+        JsonNode database = dev.api().database(member.tenant(), member.name());
+        String tenantId = dev.api()
+                .get("/v2/tenants/" + member.tenant())
+                .body()
+                .path("id")
+                .asText();
         this.dev = dev;
-        this.original = original;
+        this.original = new Names(
+                member,
+                tenantId,
+                database.path("id").asText(),
+                database.path("timeline_id").asText());
     }
 
     /**
@@ -88,16 +98,7 @@ public final class BulkCopies {
      */
     public static BulkCopies of(DevProcess dev, DatabaseFleet.Member member, int first, int count) throws IOException {
         ApiClient api = dev.api();
-        JsonNode database = api.database(member.tenant(), member.name());
-        String tenantId =
-                api.get("/v2/tenants/" + member.tenant()).body().path("id").asText();
-        BulkCopies plan = new BulkCopies(
-                dev,
-                new Names(
-                        member,
-                        tenantId,
-                        database.path("id").asText(),
-                        database.path("timeline_id").asText()));
+        BulkCopies plan = new BulkCopies(dev, member);
         List<JsonNode> tenants = Parallel.map(
                 IntStream.range(0, Math.ceilDiv(count, DatabaseFleet.OF_EACH))
                         .boxed()
@@ -107,21 +108,36 @@ public final class BulkCopies {
                         "/v2/tenants", "{\"name\":\"t%09d\"}".formatted(first / DatabaseFleet.OF_EACH + number))));
         SplittableRandom random = new SplittableRandom();
         for (int number = 0; number < count; number++) {
-            plan.add(tenants.get(number / DatabaseFleet.OF_EACH), "c%07d".formatted(first + number), random);
+            JsonNode tenant = tenants.get(number / DatabaseFleet.OF_EACH);
+            DatabaseFleet.Member copy = new DatabaseFleet.Member(
+                    tenant.path("name").asText(),
+                    name(first + number),
+                    tenant.path("pg_user").asText(),
+                    tenant.path("pg_password").asText());
+            plan.add(copy, tenant.path("id").asText(), random);
         }
         return plan;
     }
 
-    private void add(JsonNode tenant, String name, SplittableRandom random) {
-        Names copy = new Names(
-                new DatabaseFleet.Member(
-                        tenant.path("name").asText(),
-                        name,
-                        tenant.path("pg_user").asText(),
-                        tenant.path("pg_password").asText()),
-                tenant.path("id").asText(),
-                another(original.id(), random),
-                another(original.timeline(), random));
+    /** Chooses the names of copies that belong to the original's tenant. */
+    public static BulkCopies beside(DevProcess dev, DatabaseFleet.Member member, int first, int count) {
+        BulkCopies plan = new BulkCopies(dev, member);
+        SplittableRandom random = new SplittableRandom();
+        for (int number = first; number < first + count; number++) {
+            plan.add(
+                    new DatabaseFleet.Member(member.tenant(), name(number), member.user(), member.password()),
+                    plan.original.tenantId(),
+                    random);
+        }
+        return plan;
+    }
+
+    private static String name(int number) {
+        return "c%07d".formatted(number);
+    }
+
+    private void add(DatabaseFleet.Member member, String tenantId, SplittableRandom random) {
+        Names copy = new Names(member, tenantId, another(original.id(), random), another(original.timeline(), random));
         if (!lengths(copy).equals(lengths(original))) {
             throw new IllegalStateException(
                     "names differ in length: original=" + original.all() + " copy=" + copy.all());

@@ -19,11 +19,15 @@ final class UsageSums {
             (SELECT hour, cu_seconds, sent_bytes, stored_bytes, history_bytes FROM catalog.usage
              WHERE database_id = m.id AND hour >= m.since AND hour < m.until OFFSET 0)""";
 
-    /** A size holds until the next one is noted, so the period begins with the last earlier one. */
+    /**
+     * A size holds until the next one is noted, so the period begins with the last earlier one. With an equal ID, the
+     * planner could search for that in the index of all databases' hours.
+     */
     static final String OF_HOURS = """
             WITH earlier AS (
                 SELECT hour, 0, 0, stored_bytes, history_bytes FROM catalog.usage
-                WHERE database_id = m.id AND stored_bytes IS NOT NULL AND hour < m.since ORDER BY hour DESC LIMIT 1
+                WHERE database_id >= m.id AND (database_id, hour) < (m.id, m.since) AND stored_bytes IS NOT NULL
+                ORDER BY database_id DESC, hour DESC LIMIT 1
             ), step AS (
                 SELECT *, lead(hour, 1, m.until) OVER (PARTITION BY stored_bytes IS NULL ORDER BY hour) AS until
                 FROM (%s UNION ALL SELECT * FROM earlier WHERE stored_bytes > 0) noted

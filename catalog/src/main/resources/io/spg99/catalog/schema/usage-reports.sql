@@ -38,5 +38,5 @@ WHERE d.id = m.id AND num_nonnulls(catalog.parent_id_of(d.spec, d.view), catalog
 
 CREATE INDEX metered_name ON catalog.metered (name);
 CREATE INDEX metered_tenant ON catalog.metered (tenant_id, id);
-CREATE INDEX metered_labels ON catalog.metered USING gin (string_to_array(labels, ',')) WITH (fastupdate = off)
-    WHERE string_to_array(labels, ',') IS NOT NULL;
+-- The planner takes no statistics from a partial index, and would then read all databases for a page.
+CREATE INDEX metered_labels ON catalog.metered USING gin (string_to_array(labels, ',')) WITH (fastupdate = off);

@@ -151,7 +151,7 @@ record CustomerWork(int databases, int changed, int hours, int lists, int rounds
             step("copied the databases", () -> {
                 BulkCopies.beside(platform.dev(), pro, 0, labelled() - 1).writeRows(system);
                 BulkCopies.beside(platform.dev(), plain, labelled(), databases - labelled() - changed - 1)
-                        .writeRows(system);
+                        .writeCatalogRows(system);
                 system.commit();
             });
             step("wrote and summed their usage", () -> {

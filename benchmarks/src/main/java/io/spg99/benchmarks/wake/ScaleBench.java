@@ -97,7 +97,7 @@ public final class ScaleBench extends Benchmark {
             names = "--hours",
             description =
                     "Hours of last month in which each database of customers has usage (default: ${DEFAULT-VALUE}).")
-    private int hours = 4;
+    private int hours = 2;
 
     @Override
     public void checkOptions() {

@@ -18,9 +18,9 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
+import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HexFormat;
@@ -52,7 +52,7 @@ public final class BulkCopies {
                 OR k.attname = 'id' AND c.relname IN ('database', 'metered'))
             JOIN pg_attribute a ON a.attrelid = c.oid AND a.attnum > 0 AND NOT a.attisdropped
                 AND pg_get_serial_sequence(c.oid::regclass::text, a.attname) IS NULL
-            WHERE c.relkind = 'r' AND c.relnamespace IN ('catalog'::regnamespace, 'public'::regnamespace)
+            WHERE c.relkind = 'r' AND c.relnamespace::regnamespace::text = ANY (?)
             GROUP BY c.oid, c.relname, k.attname ORDER BY c.relname <> 'database'""";
 
     /** What distinguishes one database from another. */
@@ -165,9 +165,19 @@ public final class BulkCopies {
 
     /** Adds the rows of the catalog and the journal. It neither begins nor ends a transaction. */
     public void writeRows(Connection system) throws SQLException, IOException {
+        writeRows(system, "catalog", "public");
+    }
+
+    /** Leaves out the journal, which is faster. Such copies can only be listed. */
+    public void writeCatalogRows(Connection system) throws SQLException, IOException {
+        writeRows(system, "catalog");
+    }
+
+    private void writeRows(Connection system, String... schemas) throws SQLException, IOException {
         CopyManager manager = system.unwrap(PGConnection.class).getCopyAPI();
-        try (Statement statement = system.createStatement();
-                ResultSet tables = statement.executeQuery(TABLES)) {
+        try (PreparedStatement statement = system.prepareStatement(TABLES)) {
+            statement.setObject(1, schemas);
+            ResultSet tables = statement.executeQuery();
             while (tables.next()) {
                 String table = tables.getString(1);
                 String columns = tables.getString(3);

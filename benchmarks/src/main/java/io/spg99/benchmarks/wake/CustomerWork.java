@@ -215,6 +215,12 @@ record CustomerWork(int databases, int changed, int hours, int lists, int rounds
         System.out.printf("a setting of those with the label: %s, %d wakes%n", cost, platform.wakes() - wakes);
         try (Connection system = WriterAgent.ofSystem(platform.dev()).connect(RecoveryRecords.DATABASE_NAME)) {
             String count = "SELECT count(*) FROM catalog.database WHERE view ->> 'history_retention' = '14d'";
+            // The catalog can follow the journal a moment later.
+            Instant limit = Instant.now().plusSeconds(30);
+            while (Queries.one(system, count, Queries.NUMBER) < labelled()
+                    && Instant.now().isBefore(limit)) {
+                Thread.sleep(Duration.ofSeconds(1));
+            }
             require("changed settings", labelled(), Queries.one(system, count, Queries.NUMBER));
         }
     }

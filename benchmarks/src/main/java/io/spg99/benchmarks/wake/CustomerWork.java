@@ -132,6 +132,7 @@ record CustomerWork(int databases, int changed, int hours, int lists, int rounds
                     "%,d customers, of which %,d have the label, with %d hours of usage each%n",
                     databases, labelled(), hours);
             measureReports(large, month);
+            measureNight(small, large);
             measureSetting(large);
         }
     }
@@ -206,6 +207,35 @@ record CustomerWork(int databases, int changed, int hours, int lists, int rounds
             }
         }
         System.out.printf("  %-44s %9.1f %9.1f%n", what, times.medianMillis(), times.percentileMillis(95));
+    }
+
+    /** The query only reads, so each round selects the same databases. */
+    private void measureNight(Platform small, Platform large) throws Exception {
+        String since = Instant.now().toString();
+        for (Platform platform : List.of(small, large)) {
+            platform.fleet().fill(changed);
+            platform.fleet().sleep(changed);
+        }
+        Measurements alone = new Measurements();
+        Measurements amongAll = new Measurements();
+        for (int round = 0; round < rounds; round++) {
+            alone.add(night(small, since));
+            amongAll.add(night(large, since));
+        }
+        System.out.printf(
+                "each --changed-since with %d changed, median: alone %.1f s, among all %.1f s, ratio %.2f%n",
+                changed,
+                alone.medianMillis() / 1e3,
+                amongAll.medianMillis() / 1e3,
+                amongAll.medianMillis() / alone.medianMillis());
+    }
+
+    private Duration night(Platform platform, String since) throws Exception {
+        Cost cost = platform.run(
+                "each", platform.tenant() + "/*", "--changed-since", since, "--sql", DatabaseFleet.QUERY, "-o", "csv");
+        platform.requireCsvRows(changed);
+        platform.fleet().sleep(changed);
+        return cost.time();
     }
 
     private void measureSetting(Platform platform) throws Exception {

@@ -277,6 +277,12 @@ enum SmallestForm {
             Console's first page, median ms # # #
             never woken # # # #
             woken once, a table of 1,000 rows # # # #"""),
+    SCALE_CUSTOMERS(Subject.GROUPS, "scale --rows customers --databases 20 --changed 1 --lists 1 --rounds 1", """
+            the list by label, first # #
+            the usage of up to 500 by label # #
+            the month's CSV: # s, the command's memory # MB
+            alone # s, among all # s, ratio #
+            a setting of those with the label: # s, the command's memory # MB, 0 wakes"""),
 
     IDLE_NODES(Subject.CLUSTERS, "idle --rows nodes,requests --rate 5 --settle 0 --seconds 1", """
             both this build # # #

@@ -15,6 +15,7 @@ import io.spg99.lifecycle.view.DatabaseView;
 import io.spg99.lifecycle.view.FeedReport;
 import io.spg99.lifecycle.view.OperationReport;
 import io.spg99.lifecycle.view.StateChange;
+import io.spg99.postgres.wal.TimelineId;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -41,8 +42,8 @@ public record DatabaseCatalogAdapter(
     }
 
     @Override
-    public CompletionStage<Done> remove(String databaseId) {
-        return databases.remove(databaseId);
+    public CompletionStage<Done> remove(String databaseId, List<TimelineId> timelines) {
+        return databases.remove(databaseId, timelines);
     }
 
     @Override

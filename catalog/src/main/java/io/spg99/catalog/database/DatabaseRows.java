@@ -39,7 +39,9 @@ import io.spg99.lifecycle.view.FeedReport;
 import io.spg99.lifecycle.view.HistoryView;
 import io.spg99.lifecycle.view.OperationReport;
 import io.spg99.lifecycle.view.StateChange;
+import io.spg99.postgres.wal.TimelineId;
 import io.spg99.settings.Labels;
+import io.spg99.settings.TemporaryName;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Clock;
@@ -133,6 +135,10 @@ public final class DatabaseRows {
             if (!exists(connection, tenant, spec.tenantId())) {
                 throw new CatalogConflict("the tenant is being deleted: use another one");
             }
+            if (spec.from().isPresent()) {
+                ErasureRows.requireNotErased(
+                        connection, spec.from().get().source().databaseId());
+            }
             updateUnique(
                     connection,
                     () -> CatalogConflict.nameTaken(spec.name()),
@@ -181,6 +187,10 @@ public final class DatabaseRows {
             }
             UsageRows.rename(connection, databaseId, to);
         });
+    }
+
+    public ErasureRows erasures() {
+        return new ErasureRows(sql, clock);
     }
 
     /** Completes when every Gateway checks logins against what the catalog had before this call. */
@@ -317,7 +327,8 @@ public final class DatabaseRows {
 
     /**
      * Returns the databases whose actors have work to do, in the order of their ids after {@code afterId}. A view
-     * without a retention was written by an earlier release, which did not archive the end of the WAL.
+     * without a retention was written by an earlier release, which did not archive the end of the WAL. Such a
+     * release has also kept temporary copies as deleted databases.
      */
     CompletionStage<List<DatabaseRow>> unsettled(String afterId, int limit) {
         String select = DatabaseRow.SELECT + """
@@ -331,6 +342,9 @@ public final class DatabaseRows {
                     SELECT id FROM catalog.database WHERE view ->> 'name' <> name
                     UNION ALL
                     SELECT database_id FROM catalog.unprojected
+                    UNION ALL
+                    SELECT id FROM catalog.database WHERE name IS NULL AND spec ->> 'name' ~ ?
+                        AND view ->> 'history_retention' = '0' AND view ->> 'expires_at' IS NOT NULL
                     UNION ALL
                     SELECT database_id FROM catalog.operation WHERE state = 'running' AND sequence IS NOT NULL
                     UNION ALL
@@ -347,6 +361,7 @@ public final class DatabaseRows {
                     DatabaseRow::read,
                     afterId,
                     clock.instant().toString(),
+                    TemporaryName.SUFFIX,
                     limit);
         });
     }
@@ -433,10 +448,16 @@ public final class DatabaseRows {
 
     /** Removes a deleted database. Repeating it is harmless. */
     public CompletionStage<Done> remove(String databaseId) {
+        return remove(databaseId, List.of());
+    }
+
+    /** @param timelines all that it had, for the receipt of an erasure */
+    CompletionStage<Done> remove(String databaseId, List<TimelineId> timelines) {
         CompletionStage<Done> purged = logins.change(sql.ofDatabase(databaseId), connection -> {
             TenantRows.lockOwnerOf(connection, databaseId);
             RepeatedDeletions.beforePurge(connection, databaseId);
             SharedRoleRows.beforePurge(connection, databaseId);
+            ErasureRows.beforeRemoval(connection, databaseId, timelines, clock.instant());
             record Removed(String tenantId, boolean wasListed) {}
             Optional<Removed> removed = first(
                     connection,

@@ -47,9 +47,14 @@ public final class DeletedRows {
      * @param tenant an ID, or a name, which means every tenant that has it or was deleted with it
      * @param database a name or an ID
      * @param search a part of {@code tenant/database}, in any case
+     * @param parent an ID, or a name, which means the database that has it now, or else those that had it
      */
     public record Filter(
-            Optional<String> tenantId, Optional<String> tenant, Optional<String> database, Optional<String> search) {}
+            Optional<String> tenantId,
+            Optional<String> tenant,
+            Optional<String> database,
+            Optional<String> search,
+            Optional<String> parent) {}
 
     private final CatalogSql sql;
     private final LoginCache logins;
@@ -91,7 +96,10 @@ public final class DeletedRows {
                 .andIfPresent("? IN (d.spec ->> 'name', d.id)", filter.database())
                 .andIfPresent(
                         "strpos(lower(concat(d.spec ->> 'tenant', '/', d.spec ->> 'name')), lower(?)) > 0",
-                        filter.search());
+                        filter.search())
+                .andIfPresent("""
+                        coalesce((SELECT id FROM catalog.database WHERE tenant_id = d.tenant_id AND name = ?), ?)
+                        IN (d.spec #>> '{from,source,databaseId}', d.spec #>> '{from,source,databaseName}')""", filter.parent());
         String select = DatabaseRow.SELECT + wanted.where() + NEWEST_FIRST;
         String count = "SELECT count(*) FROM catalog.database d" + wanted.where();
         return sql.ofTenant(filter.tenantId().orElse(""))
@@ -141,6 +149,7 @@ public final class DeletedRows {
             }
             TenantRows.lock(connection, names.tenantId());
             requireUnchanged(connection, deleted);
+            ErasureRows.requireNotErased(connection, deleted.id());
             if (deleted.deleting()) {
                 undeleteTenant(connection, names);
             }

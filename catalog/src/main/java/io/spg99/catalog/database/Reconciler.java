@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
 /**
  * After a start, wakes the actors of all databases that had an operation in progress, in small batches. Their recovery
  * then completes a creation or deletion, notices a writer that died with its node, or deletes what has expired.
- * It also completes renames and undeletes, and starts the databases that have an enabled subscription.
+ * It also completes renames, undeletes and erasures, and starts the databases that have an enabled subscription.
  * Each run also deletes the logins and keys that have expired, and counts the overdue restore points.
  */
 public final class Reconciler {
@@ -90,9 +90,30 @@ public final class Reconciler {
      */
     public CompletionStage<Integer> run() {
         return startSubscribers("")
-                .thenCompose(started -> from("", 0))
+                .thenCompose(started -> continueErasures())
+                .thenCompose(told -> from("", 0))
                 .thenCombine(sweep(), (seen, swept) -> seen)
                 .thenCombine(rows.countOverduePoints().thenAccept(count -> overduePoints = count), (seen, set) -> seen);
+    }
+
+    private CompletionStage<Void> continueErasures() {
+        return rows.erasures()
+                .unfinished()
+                .thenCompose(ids ->
+                        CompletableFuture.allOf(ids.stream().map(this::purge).toArray(CompletableFuture<?>[]::new)));
+    }
+
+    private CompletableFuture<?> purge(String id) {
+        return databases
+                .purge(id, true)
+                .exceptionally(failure -> {
+                    LOG.warn(
+                            "cannot purge an erased database, will retry: database={} reason={}",
+                            id,
+                            failure.getMessage());
+                    return null;
+                })
+                .toCompletableFuture();
     }
 
     private CompletionStage<Done> sweep() {

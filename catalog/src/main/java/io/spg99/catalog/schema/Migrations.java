@@ -73,7 +73,8 @@ public final class Migrations {
             "labels.sql",
             "usage-reports.sql",
             "usage-months.sql",
-            "changes.sql");
+            "changes.sql",
+            "erasures.sql");
 
     /** The number of each of the first scripts is also a version of the catalog, by which earlier releases know it. */
     private static final int NUMBERED = 9;

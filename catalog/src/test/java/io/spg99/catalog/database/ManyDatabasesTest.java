@@ -238,7 +238,7 @@ class ManyDatabasesTest {
                                     all, "", pro, any, order, false, PAGE, 0, Optional.empty())));
         }
         work.put("tenants", () -> catalog.tenants().list(all, PAGE, 0));
-        work.put("deleted", () -> catalog.deleted().list(new DeletedRows.Filter(all, all, all, all), PAGE, 0));
+        work.put("deleted", () -> catalog.deleted().list(new DeletedRows.Filter(all, all, all, all, all), PAGE, 0));
         work.put("builds", databases::builds);
         work.put("groups", () -> catalog.groups().counts());
         work.put("unsettled", () -> databases.unsettled("", 100));

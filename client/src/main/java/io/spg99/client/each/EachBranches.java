@@ -76,7 +76,7 @@ final class EachBranches {
             boolean keeps = result.status() == Status.FAILED && call.has("--keep-failed") && askToKeep();
             return keeps ? keep(branch, result) : result;
         } finally {
-            branch.discard();
+            branch.delete();
             count(-1);
         }
     }
@@ -125,7 +125,7 @@ final class EachBranches {
                 // The deletion would fail too while the platform is away.
                 awaitPlatform(parent);
             }
-            branch.discard();
+            branch.delete();
             if (!branch.lackedRoom()) {
                 throw e;
             }

@@ -10,6 +10,7 @@ import io.spg99.client.io.Json;
 import io.spg99.client.io.TextInput;
 import io.spg99.client.option.PostgresOptions;
 import io.spg99.settings.Plural;
+import io.spg99.settings.TemporaryName;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -253,11 +254,10 @@ final class EachSelection {
     }
 
     /**
-     * Whether it is a {@link TemporaryBranch}, or the branch of a schema diff or a table restore. None is a customer.
+     * Whether it is a {@link TemporaryBranch}, or another temporary one. None is a customer.
      */
     static boolean isTemporary(Json database) {
-        return !database.isNull("expires_at")
-                && database.text("name").matches(".*_(rehearsal|export|diff|table)_\\p{XDigit}{8}");
+        return !database.isNull("expires_at") && TemporaryName.matches(database.text("name"));
     }
 
     private Optional<Skip> whySkipped(Json database) {

@@ -22,9 +22,9 @@ final class AgentBranches {
         this.api = api;
     }
 
-    /** @param options may have {@code at}, {@code schema_only} and {@code expires_at} */
+    /** @param options may have {@code at}, {@code schema_only}, {@code history_retention} and {@code expires_at} */
     ObjectNode create(NamedDatabase parent, NamedDatabase branch, JsonNode options) {
-        ObjectNode body = JsonApi.object()
+        ObjectNode body = JsonApi.pick(options, "history_retention")
                 .put("name", branch.name())
                 .put("expires_at", options.path("expires_at").asText(LIFETIME));
         body.set("from", JsonApi.pick(options, "at", "schema_only").put("database", parent.name()));

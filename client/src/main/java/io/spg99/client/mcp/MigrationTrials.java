@@ -2,6 +2,7 @@ package io.spg99.client.mcp;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.spg99.settings.TemporaryName;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
@@ -36,9 +37,11 @@ final class MigrationTrials {
             throw new ToolFailure(
                     "too many migrations are not applied: call delete_branch for some of " + trials.keySet());
         }
-        NamedDatabase branch = database.sibling(uniqueName("migration"));
+        NamedDatabase branch = database.sibling(TemporaryName.of(
+                database.name(), "migration", ThreadLocalRandom.current().nextInt()));
         // Without a moment, the branch would wait for a run of 'spg99 each'.
-        ObjectNode created = branches.create(database, branch, JsonApi.object().put("at", "now"));
+        ObjectNode created = branches.create(
+                database, branch, JsonApi.object().put("at", "now").put("history_retention", "0"));
         ObjectNode answer = run(branch, sql, inTransaction);
         if (answer.has(Tool.ERROR)) {
             return cleanUp(branch, answer);

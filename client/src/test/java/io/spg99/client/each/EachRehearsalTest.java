@@ -37,7 +37,7 @@ class EachRehearsalTest extends EachFixture {
         assertEquals(
                 List.of("b", "L3", "10m"),
                 List.of(second.at("from.database").text(), second.text("size"), second.text("expires_at")));
-        assertEquals(4, shop.requests("DELETE .*_rehearsal_.*purge=true").size());
+        assertEquals(4, shop.requests("DELETE .*_rehearsal_.*force=true").size());
         assertEquals(4, shop.databases.size());
     }
 
@@ -205,13 +205,12 @@ class EachRehearsalTest extends EachFixture {
     }
 
     @Test
-    void aKeyThatCannotPurgeLetsTheBranchExpire_andOneThatCannotDeleteIsRefused() throws IOException {
+    void aKeyThatCannotPurgeDeletesTheBranchToo_andOneThatCannotDeleteIsRefused() throws IOException {
         shop.platform.key("tenant", "can_create_db", "can_scale", "can_delete");
         expect(0, shop.each("shop/a --rehearse-only", "true"), "Databases: 1 not run.");
 
         assertEquals("a~", shop.runs());
-        assertEquals("2s", shop.databases.getLast().text("expires_at"));
-        assertEquals(List.of(), shop.requests("DELETE .*"));
+        assertEquals(1, shop.requests("DELETE .*_rehearsal_.*force=true").size());
 
         shop.platform.key("tenant", "can_create_db");
         expect(Failure.NOT_ALLOWED, shop.each("shop/a --rehearse --dry-run", "true"), "can_create_db and can_delete");

@@ -253,6 +253,7 @@ export default {
   o_changeDatabase: 'changed the settings of',
   o_deleteDatabase: 'deleted',
   o_renameDatabase: 'renamed',
+  o_eraseDatabase: 'erased',
   o_undeleteDatabase: 'undeleted',
   recently_deleted: 'Recently deleted',
   o_startDatabase: 'woke',

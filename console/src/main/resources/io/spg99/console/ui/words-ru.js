@@ -253,6 +253,7 @@ export default {
   o_changeDatabase: '— изменены настройки',
   o_deleteDatabase: '— удалена',
   o_renameDatabase: '— переименована',
+  o_eraseDatabase: '— стёрта',
   o_undeleteDatabase: '— возвращена',
   recently_deleted: 'Недавно удалённые',
   o_startDatabase: '— разбужена',

@@ -20,7 +20,7 @@ final class AuditFields {
 
     /** The fields and query parameters whose accepted values are never secret. */
     private static final Set<String> SHOWN = Set.copyOf(DatabaseSetting.fieldsAnd("""
-            allow_connections as at cascade check command database expires_at expires_in force from.at from.database
+            allow_connections as at cascade check command count database expires_at expires_in force from.at from.database
             gateway_host grant group host id if_exists initial_scale is_template key_lifetime new_name owner
             permissions plan postgres_build postgres_version profile provider purge roles safekeeper_group schema scope
             status step table""".split("\\s+")));

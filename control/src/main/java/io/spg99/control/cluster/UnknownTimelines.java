@@ -5,8 +5,11 @@ import io.spg99.catalog.sql.RowPage;
 import io.spg99.lifecycle.model.LocatedMoment;
 import io.spg99.postgres.wal.TimelineId;
 import io.spg99.storage.history.TimelineOwner;
+import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
 
 /**
  * Port: the timelines in the bucket that no database uses. A recovery leaves them, because the catalog in the bucket
@@ -25,6 +28,34 @@ public interface UnknownTimelines {
 
     /** Deletes its objects, except for the layers that other timelines share. Returns what it was. */
     CompletionStage<Timeline> delete(TimelineId id);
+
+    /** Lists the bucket for objects of these timelines, whose databases are purged. */
+    CompletionStage<Leftovers> leftOf(List<TimelineId> deleted);
+
+    /**
+     * What the bucket still has of deleted timelines.
+     *
+     * @param unfinished how many of them have objects that no other database uses
+     * @param users the databases that use blocks of the others
+     * @param deferredUntil present if a recovery delays the deletion
+     */
+    record Leftovers(int unfinished, List<TimelineOwner> users, Optional<Instant> deferredUntil) {
+
+        /** This many fit into a message between nodes. */
+        public static final int MOST_USERS = 100;
+
+        public static final Leftovers NONE = new Leftovers(0, List.of(), Optional.empty());
+
+        public Leftovers and(Leftovers other) {
+            return new Leftovers(
+                    unfinished + other.unfinished,
+                    Stream.concat(users.stream(), other.users.stream())
+                            .distinct()
+                            .limit(MOST_USERS)
+                            .toList(),
+                    deferredUntil.or(other::deferredUntil));
+        }
+    }
 
     /**
      * @param owner only the timeline of a branch, a restore or a recovery records its database

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import java.util.regex.Pattern;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 
 /** Lists the deleted databases whose data is kept. */
@@ -74,16 +75,20 @@ public record DeletedDatabases(
         if (request.key().isBranchKey()) {
             throw BranchKeyRules.refusal(request.key(), "list deleted databases");
         }
-        for (String other : List.of("state", "parent", "sort", ChangedSince.NAME)) {
+        for (String other : List.of("state", "sort", ChangedSince.NAME)) {
             if (request.query(other).isPresent()) {
                 throw ApiError.parameter(other, "does not apply to deleted databases: leave it out");
             }
         }
         Optional<String> tenant = Optional.ofNullable(request.path().get(TENANT));
+        Optional<String> parent = request.query("parent")
+                .map(text -> FromField.reference(text)
+                        .orElseThrow(() -> ApiError.parameter("parent", FromField.REFERENCE_RULE)))
+                .map(name -> name.replaceFirst("^" + Pattern.quote(tenant.orElse("")) + "/", ""));
         int limit = request.limit();
         long offset = request.offset();
         return deleted.list(
-                        new DeletedRows.Filter(request.key().tenantId(), tenant, Optional.empty(), search),
+                        new DeletedRows.Filter(request.key().tenantId(), tenant, Optional.empty(), search, parent),
                         request.labels(),
                         limit,
                         offset)

@@ -21,6 +21,7 @@ import io.spg99.lifecycle.setting.OutgoingConnections;
 import io.spg99.lifecycle.setting.StoredSettings;
 import io.spg99.lifecycle.view.DatabaseView;
 import io.spg99.settings.DatabaseSetting;
+import io.spg99.settings.TemporaryName;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -45,9 +46,6 @@ public final class TemporaryBranches {
     private static final Duration RENEWAL = Duration.ofSeconds(30);
     private static final Duration POLL = Duration.ofSeconds(1);
 
-    /** Leaves room for the suffix in a name of 63 characters. */
-    private static final int PREFIX_LENGTH = 40;
-
     private final ActorSystem<?> system;
     private final DatabaseRows rows;
     private final AllowedAddressRows addresses;
@@ -70,14 +68,13 @@ public final class TemporaryBranches {
     /**
      * Chooses the name, and creates nothing yet.
      *
-     * @param purpose a short word for the name
+     * @param purpose a word that {@link TemporaryName} knows
      */
     public Branch plan(DatabaseRow parent, LocatedMoment moment, String purpose) {
         DatabaseSpec of = parent.spec();
         // A smaller size may lack the memory for the parent's rows, or the locks for its tables.
         Profile size = parent.view().map(DatabaseView::size).orElse(of.size());
         String id = secrets.id();
-        String prefix = of.name().substring(0, Math.min(of.name().length(), PREFIX_LENGTH));
         Tunables tunables = JobSetting.turnedOff(new Tunables(LIFETIME, false, size, size, PoolMode.SESSION));
         tunables = OutgoingConnections.with(tunables, false);
         for (DatabaseSetting fixed : List.of(DatabaseSetting.LOCALE, DatabaseSetting.LC_CTYPE)) {
@@ -88,7 +85,7 @@ public final class TemporaryBranches {
                 of.databaseId(),
                 new DatabaseSpec(
                                 id,
-                                prefix + "_" + purpose + "_" + id.substring(0, 8),
+                                TemporaryName.of(moment.databaseName(), purpose, id.hashCode()),
                                 of.tenantId(),
                                 of.tenant(),
                                 of.roleName(),

@@ -5,7 +5,9 @@ import io.spg99.control.rule.BranchKeyRules;
 import io.spg99.control.rule.Caller;
 import io.spg99.control.rule.Refused;
 import io.spg99.gateway.login.TenantDirectory;
+import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.ObjectName;
+import io.spg99.lifecycle.setting.TemporaryCopy;
 import io.spg99.storage.agent.AgentSession;
 import java.util.Map;
 
@@ -56,6 +58,16 @@ final class DatabaseNames {
                     throw Refused.noDatabase(name);
                 }
             }
+        }
+    }
+
+    /** The deletion of a temporary copy is final, so any key could otherwise purge a branch by giving it such a name. */
+    static void requireNotTemporary(DatabaseSpec database, String name) {
+        if (!name.equals(database.name()) && TemporaryCopy.hasNameOfOne(database.withName(name))) {
+            throw refusal(
+                    Refused.Kind.RESERVED_NAME,
+                    name,
+                    "the name \"" + name + "\" is reserved for temporary branches: choose another");
         }
     }
 

@@ -183,7 +183,8 @@ public record OperationWiring(
                 sources(),
                 checks(),
                 branchKeys(catalog),
-                catalog.keyBranches());
+                catalog.keyBranches(),
+                catalog.databases().erasures());
     }
 
     private UpgradeDatabase upgrades() {

@@ -65,6 +65,7 @@ record RenameDatabase(
                                     && database.spec().name().equals(to)) {
                                 return repeat(database, to);
                             }
+                            DatabaseNames.requireNotTemporary(database.spec(), to);
                             if (taken.isPresent()) {
                                 throw Refused.nameTaken(to);
                             }

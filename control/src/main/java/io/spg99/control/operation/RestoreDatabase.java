@@ -2,6 +2,7 @@ package io.spg99.control.operation;
 
 import io.spg99.catalog.access.ApiKey;
 import io.spg99.catalog.database.DatabaseRow;
+import io.spg99.catalog.database.ErasureRows;
 import io.spg99.catalog.database.KeyBranches;
 import io.spg99.control.operation.DatabaseOperations.Restore;
 import io.spg99.control.rule.BranchKeyRules;
@@ -24,8 +25,10 @@ import io.spg99.lifecycle.preflight.PreflightFact;
 import io.spg99.lifecycle.setting.Protection;
 import io.spg99.lifecycle.view.DatabaseView;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import org.apache.pekko.Done;
 
 /** Restores a database to a moment of its own history, or resets it from another database. */
 record RestoreDatabase(
@@ -35,7 +38,8 @@ record RestoreDatabase(
         BranchSources sources,
         CatalogChecks checks,
         BranchKeyRules branchKeys,
-        KeyBranches keyBranches) {
+        KeyBranches keyBranches,
+        ErasureRows erasures) {
 
     private static final String AT = "at";
 
@@ -81,7 +85,10 @@ record RestoreDatabase(
         return sources.locate(action, from, moment, field).thenCompose(source -> {
             Copy copy = copyOf.apply(source);
             return checks.require(action, target.row())
-                    .thenCompose(complete -> histories.restore(target.id(), copy, List.of()))
+                    .thenCompose(complete -> action == HistoryAction.RESET
+                            ? erasures.beforeReset(target.row(), from.id())
+                            : CompletableFuture.completedStage(Done.getInstance()))
+                    .thenCompose(noted -> histories.restore(target.id(), copy, List.of()))
                     .thenCompose(replies::applied)
                     .thenApply(applied -> applied.from(BranchSources.shown(source, moment)));
         });

@@ -56,6 +56,7 @@ record UndeleteDatabase(
         DatabaseSpec names = old.withName(request.name().orElse(old.name()))
                 .withTenant(request.tenant().orElse(old.tenant()));
         DatabaseNames.require(caller, names.name());
+        DatabaseNames.requireNotTemporary(old, names.name());
         if (row.deleting()) {
             CallerRights.require(
                     caller.apiKey().orElseThrow(),

@@ -122,6 +122,7 @@ public record DatabaseTargets(
                 caller.apiKey().orElseThrow().tenantId(),
                 Optional.of(target.tenant()),
                 Optional.of(target.database()),
+                Optional.empty(),
                 Optional.empty());
         return deletedRows.list(named, 1, 0).thenApply(page -> {
             Optional<DatabaseRow> found = page.items().stream().findFirst();

@@ -26,6 +26,7 @@ public enum DatabaseUse {
     RENAME("rename", Set.of(CAN_CREATE_DB, CAN_DELETE), SESSIONS, Trait.CREATEDB, MANAGED, UNPROTECTED),
     DELETE("drop", Set.of(CAN_DELETE), BRANCH_KEYS, SESSIONS, MANAGED, UNPROTECTED),
     DELETE_TENANT("drop", Set.of(CAN_DELETE)),
+    ERASE("drop", Set.of(CAN_DELETE)),
     UNDELETE("undelete", Set.of(CAN_CREATE_DB)),
     RESTORE("restore", Set.of(CAN_DELETE), BRANCH_KEYS),
     UPGRADE("upgrade", Set.of(CAN_SCALE, CAN_DELETE));

@@ -31,6 +31,9 @@ import io.spg99.control.database.RequiredScriptRoutes;
 import io.spg99.control.database.TenantDatabases;
 import io.spg99.control.database.UpgradeRoutes;
 import io.spg99.control.diff.DiffRoutes;
+import io.spg99.control.erasure.ErasureRoutes;
+import io.spg99.control.erasure.Erasures;
+import io.spg99.control.erasure.Remnants;
 import io.spg99.control.event.ActivityRoutes;
 import io.spg99.control.event.EventRoutes;
 import io.spg99.control.event.EventStreams;
@@ -234,10 +237,16 @@ final class ApiWiring {
                 new TenantRoutes(targets, catalog.tenants(), operations, settings, node.gatewayAddress()).routes(),
                 new AllDatabasesRoutes(catalog.search(), live, deleted).routes(),
                 databases.routes(),
+                new ErasureRoutes(erasures()).routes(),
                 new ClientRoutes(targets, catalog.sqlLogins(), gateways).routes(),
                 new CredentialRoutes(targets, catalog.branchPasswords(), catalog.sqlLogins(), credentials).routes(),
                 new LoginRoutes(targets, catalog.sqlLogins(), credentials, roles).routes(),
                 new RoleSharingRoutes(targets, catalog.roles()).routes());
+    }
+
+    private Erasures erasures() {
+        Remnants remnants = new Remnants(config.getDuration("spg99.lifecycle.audit.retention"), node.health()::figures);
+        return new Erasures(catalog.databases().erasures(), node.databases(), node.unknownTimelines(), remnants);
     }
 
     private List<Route> historyRoutes() {

@@ -97,7 +97,7 @@ class KeysTest {
             boolean looks = route.method().value().equals("GET")
                     && !route.pattern()
                             .matches(
-                                    ".*(credentials|logins|required-script|rotation|timelines|diff|jobs|table-restores|role-sharing).*");
+                                    ".*(credentials|logins|required-script|rotation|timelines|erasure|diff|jobs|table-restores|role-sharing).*");
             // There is no such restore point or operation.
             int allowed = route.pattern().matches(".*\\{(point|grant|operation)}") ? 404 : 200;
             assertEquals(looks ? allowed : 403, answer.status(), () -> request + " -> " + answer.body());

@@ -233,7 +233,11 @@ class DeletedDatabasesTest {
         DatabaseRow hidden = get(CATALOG.deleted()
                         .list(
                                 new DeletedRows.Filter(
-                                        Optional.empty(), Optional.empty(), Optional.of(id), Optional.empty()),
+                                        Optional.empty(),
+                                        Optional.empty(),
+                                        Optional.of(id),
+                                        Optional.empty(),
+                                        Optional.empty()),
                                 1,
                                 0))
                 .items()

@@ -255,7 +255,7 @@ record CommandRouter(
         return persist(new Absent(), "deleted before it was created", new DatabaseDeleted(actor.now()))
                 .thenRun((DatabaseState state) -> {
                     // If this fails, the Reconciler finds the row.
-                    parts.requests.ask(() -> actor.services().catalog().remove(actor.id()));
+                    parts.requests.ask(() -> actor.services().catalog().remove(actor.id(), List.of()));
                     actor.answer(delete.replyTo(), new DatabaseReply.NotFound());
                     parts.passivation.passivate();
                 });

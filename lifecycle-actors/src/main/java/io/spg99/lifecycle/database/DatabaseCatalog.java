@@ -9,6 +9,7 @@ import io.spg99.lifecycle.view.DatabaseView;
 import io.spg99.lifecycle.view.FeedReport;
 import io.spg99.lifecycle.view.OperationReport;
 import io.spg99.lifecycle.view.StateChange;
+import io.spg99.postgres.wal.TimelineId;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -48,7 +49,7 @@ public interface DatabaseCatalog {
         }
 
         @Override
-        public CompletionStage<Done> remove(String databaseId) {
+        public CompletionStage<Done> remove(String databaseId, List<TimelineId> timelines) {
             return done();
         }
 
@@ -161,6 +162,6 @@ public interface DatabaseCatalog {
     /** Adds these figures to the statistics of a database's statements. */
     CompletionStage<Done> executed(String databaseId, List<StatementFigures> statements);
 
-    /** Removes a deleted database; repeating it is harmless. */
-    CompletionStage<Done> remove(String databaseId);
+    /** Removes a purged database, which had these timelines. Repeating it is harmless. */
+    CompletionStage<Done> remove(String databaseId, List<TimelineId> timelines);
 }

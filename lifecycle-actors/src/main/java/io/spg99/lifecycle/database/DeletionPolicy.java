@@ -2,6 +2,7 @@ package io.spg99.lifecycle.database;
 
 import com.typesafe.config.Config;
 import io.spg99.base.time.Durations;
+import io.spg99.lifecycle.setting.TemporaryCopy;
 import java.time.Duration;
 
 /**
@@ -34,11 +35,11 @@ public record DeletionPolicy(Duration period) {
         return Durations.parseWithUnit(text).orElseGet(() -> config.getDuration(SETTING));
     }
 
-    /** Returns the period of a database that the API deletes. It is zero if the creation has not ended. */
+    /** Returns the period of a database that the API deletes. It is zero for a temporary copy, and if the creation has not ended. */
     public Duration periodOf(DatabaseState.Existing database) {
         boolean neverUsable = database.lifecycle() == Lifecycle.CREATING
                 && database.timelines().replacedAt().isEmpty();
-        return neverUsable ? Duration.ZERO : period;
+        return neverUsable || TemporaryCopy.is(database.spec()) ? Duration.ZERO : period;
     }
 
     /** Returns the period of a database that SQL drops, or that reaches its expiry. */

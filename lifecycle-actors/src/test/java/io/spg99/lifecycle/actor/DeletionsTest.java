@@ -23,11 +23,13 @@ import io.spg99.lifecycle.database.InternalMessage;
 import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.database.LifecycleTest;
 import io.spg99.lifecycle.database.Samples;
+import io.spg99.lifecycle.database.StoredDatabase;
 import io.spg99.lifecycle.database.event.DatabaseEvent;
 import io.spg99.lifecycle.database.event.Measures;
 import io.spg99.lifecycle.database.message.DatabaseTimer;
 import io.spg99.lifecycle.database.timeline.HistoryPlan;
 import io.spg99.lifecycle.model.Copy;
+import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.LocatedMoment;
 import io.spg99.lifecycle.model.Retention;
 import io.spg99.lifecycle.model.Tunables;
@@ -51,6 +53,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Deletions that keep the data, their undoing, and the setting {@code protected}. */
@@ -305,6 +308,37 @@ class DeletionsTest {
         assertEquals(
                 hidden.history().deletedAt().map(at -> at.plus(dropped ? Duration.ofHours(1) : PERIOD)),
                 hidden.history().purgeAt());
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "app_export_0123abcd, 0, true, true",
+        "db1_migration_0123abcd, 0, true, true",
+        "app_export_0123abcd, 60, true, false",
+        "app_export_0123abcd, 0, false, false",
+        "orders_table_20270109, 0, true, false",
+        "preview, 0, true, false"
+    })
+    void givenABranch_thenOnlyATemporaryCopyIsNotKept_alsoIfAnEarlierReleaseHasHiddenIt(
+            String name, int historyMinutes, boolean expires, boolean temporary) {
+        Retention retention = new Retention(
+                Duration.ofMinutes(historyMinutes), Optional.of(Samples.AT).filter(_ -> expires));
+        DatabaseSpec spec = Samples.spec("db2")
+                .withName(name)
+                .withFrom(new Copy(Samples.SOURCE, false))
+                .with(Samples.TUNABLES.with(retention));
+        Existing stopped = (Existing) StoredDatabase.stateAfter(List.of(
+                new DatabaseEvent.DatabaseCreated(spec, Samples.AT),
+                DatabaseEvent.BaseMade.of(Samples.SOURCE.base().toBase(), Samples.AT),
+                new DatabaseEvent.TimelineCreated(Samples.AT)));
+        Existing hidden = (Existing) DatabaseState.transition(
+                stopped, new DatabaseEvent.DatabaseHidden(Samples.AT.plus(PERIOD), Samples.AT));
+
+        Duration kept = temporary ? Duration.ZERO : PERIOD;
+        assertEquals(kept, new DeletionPolicy(PERIOD).periodOf(stopped));
+        assertEquals(
+                Optional.of(Samples.AT.plus(kept)),
+                new HistoryPlan(hidden, Measures.NONE).deletionDueAt(DeletionTime.BY_DATE));
     }
 
     @Test

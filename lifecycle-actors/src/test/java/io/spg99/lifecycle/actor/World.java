@@ -935,7 +935,7 @@ public final class World {
         }
 
         @Override
-        public CompletionStage<Done> remove(String databaseId) {
+        public CompletionStage<Done> remove(String databaseId, List<TimelineId> timelines) {
             if (failures.getAndUpdate(n -> Math.max(0, n - 1)) > 0) {
                 return CompletableFuture.failedStage(new IllegalStateException("no catalog"));
             }

@@ -54,6 +54,10 @@ final class ChunkIndex {
         return length;
     }
 
+    synchronized List<TimelineId> timelines() {
+        return List.copyOf(timelines.keySet());
+    }
+
     synchronized boolean contains(CacheChunk chunk) {
         return lengths.containsKey(chunk);
     }

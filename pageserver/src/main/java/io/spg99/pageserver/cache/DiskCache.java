@@ -96,6 +96,10 @@ final class DiskCache {
         return Files.createDirectories(directory, DurableFiles.PRIVATE_DIRECTORY);
     }
 
+    List<TimelineId> timelines() {
+        return index.timelines();
+    }
+
     boolean contains(CacheChunk chunk) {
         return index.contains(chunk);
     }

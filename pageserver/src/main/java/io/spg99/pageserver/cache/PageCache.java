@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
@@ -41,6 +42,9 @@ public final class PageCache extends ForwardingObjectStore {
 
     /** A reader waits this long for a chunk, and then sends a request of its own. */
     private static final Duration LOAD_LIMIT = Duration.ofMillis(400);
+
+    /** The list of all timelines takes one request for each thousand. */
+    private static final Duration COMPARISON_INTERVAL = Duration.ofHours(1);
 
     /** The bytes of one chunk that one range asks for, and the array that they belong in. */
     @SuppressWarnings("ArrayRecordComponent") // a destination, never compared
@@ -70,6 +74,8 @@ public final class PageCache extends ForwardingObjectStore {
     private final ChunkLoader loader;
     private final Counter hits;
     private final Counter misses;
+
+    private volatile long nextComparisonNanos = System.nanoTime();
 
     /**
      * Opens the cache, with what an earlier run has left in it. Blocks.
@@ -122,6 +128,21 @@ public final class PageCache extends ForwardingObjectStore {
     public void forget(TimelineId timeline) {
         loader.cancel(timeline);
         cache.removeTimeline(timeline);
+    }
+
+    /**
+     * Removes the timelines that the bucket no longer has. A Pageserver that is away misses a deletion, and a branch
+     * brings its deleted parent's layers back into the cache. Call it regularly from one thread. Blocks.
+     */
+    public void forgetVanished() throws IOException {
+        // The cache is read first, because a timeline gets into it only after the bucket has it.
+        List<TimelineId> cached = cache.timelines();
+        if (cached.isEmpty() || System.nanoTime() - nextComparisonNanos < 0) {
+            return;
+        }
+        Set<String> stored = Set.copyOf(bucket.listDirectories("timelines/"));
+        cached.stream().filter(timeline -> !stored.contains(timeline.value())).forEach(this::forget);
+        nextComparisonNanos = System.nanoTime() + COMPARISON_INTERVAL.toNanos();
     }
 
     /** Everything that is missing is requested at once, so a call waits for one round trip to the bucket. */

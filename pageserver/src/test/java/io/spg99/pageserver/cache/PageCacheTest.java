@@ -10,6 +10,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.spg99.base.file.FileTree;
 import io.spg99.postgres.wal.TimelineId;
+import io.spg99.snapshot.Layer;
 import io.spg99.snapshot.pages.PageKeys;
 import io.spg99.storage.object.ObjectRange;
 import io.spg99.storage.object.StoredObject;
@@ -253,6 +254,21 @@ class PageCacheTest {
         assertTrue(bucket.reads() < 20, "a pull ends at the timeline's share: reads=" + bucket.reads());
         cache.forget(ONE);
         assertFalse(Files.exists(directory.resolve(ONE.value())));
+    }
+
+    @Test
+    void aTimelineThatWasDeletedWhileThePageserverWasAwayLeavesTheCache() throws IOException {
+        for (TimelineId timeline : List.of(ONE, OTHER)) {
+            cache.putIfAbsent("timelines/" + timeline + "/layers/" + Layer.name(1, 1), new byte[100]);
+        }
+        bucket.deleteAll("timelines/" + ONE + "/");
+        cache = open();
+        assertTrue(Files.exists(directory.resolve(ONE.value())));
+
+        cache.forgetVanished();
+
+        assertFalse(Files.exists(directory.resolve(ONE.value())));
+        assertTrue(Files.exists(directory.resolve(OTHER.value())));
     }
 
     @Test

@@ -4,6 +4,7 @@ import io.spg99.base.actor.WireNames;
 import io.spg99.base.message.MessageBounds;
 import io.spg99.base.thread.Blocking;
 import io.spg99.base.thread.Parallel;
+import io.spg99.control.cluster.UnknownTimelines.Leftovers;
 import io.spg99.control.cluster.UnknownTimelines.Timeline;
 import io.spg99.postgres.wal.TimelineId;
 import io.spg99.storage.StorageMessage;
@@ -49,6 +50,9 @@ public final class BucketService {
     /** Answered with {@link Deleted}. The sender has made sure that no database uses the timeline. */
     record Delete(TimelineId id, ActorRef<Answer> replyTo) implements Command {}
 
+    /** Answered with {@link Left}, also if another platform has the same bucket. */
+    record FindLeft(List<TimelineId> ids, ActorRef<Answer> replyTo) implements Command {}
+
     public sealed interface Answer extends StorageMessage {}
 
     record Listed(List<TimelineId> ids, boolean more) implements Answer {}
@@ -56,6 +60,8 @@ public final class BucketService {
     record Described(List<Timeline> timelines) implements Answer {}
 
     record Deleted() implements Answer {}
+
+    record Left(Leftovers leftovers) implements Answer {}
 
     /** A refusal that is final, because a repeated request gets the same answer. */
     record Refusal(String reason) implements Answer {
@@ -85,7 +91,7 @@ public final class BucketService {
     }
 
     private static Answer answer(BucketTimelines bucket, Command command) throws IOException {
-        Optional<String> shared = bucket.whyShared();
+        Optional<String> shared = command instanceof FindLeft ? Optional.empty() : bucket.whyShared();
         if (shared.isPresent()) {
             return new Refusal(shared.get());
         }
@@ -95,6 +101,9 @@ public final class BucketService {
                 new Described(Parallel.map(describe.ids(), DESCRIBED_AT_ONCE, bucket::describe).stream()
                         .flatMap(Optional::stream)
                         .toList());
+            case FindLeft find ->
+                new Left(Parallel.map(find.ids(), DESCRIBED_AT_ONCE, bucket::leftOf).stream()
+                        .reduce(Leftovers.NONE, Leftovers::and));
             case Delete delete -> {
                 LOG.info("timeline={} is deleted at the operator's request", delete.id());
                 bucket.delete(delete.id());

@@ -1,6 +1,7 @@
 package io.spg99.server.adoption;
 
 import io.spg99.compute.image.BaseImages;
+import io.spg99.control.cluster.UnknownTimelines.Leftovers;
 import io.spg99.control.cluster.UnknownTimelines.Timeline;
 import io.spg99.lifecycle.model.Base;
 import io.spg99.lifecycle.model.LocatedMoment;
@@ -96,6 +97,10 @@ public final class BucketTimelines {
             return Optional.of(
                     new Timeline(id, owner, bytes, Optional.empty(), Optional.of(String.valueOf(e.getMessage()))));
         }
+    }
+
+    Leftovers leftOf(TimelineId deleted) throws IOException {
+        return new TimelineLeftovers(objects, pins, deletion).of(deleted);
     }
 
     void delete(TimelineId id) throws IOException {

@@ -15,6 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Gatherers;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.AskPattern;
@@ -72,6 +73,18 @@ public final class TimelineSearch implements UnknownTimelines {
                 .thenCompose(
                         timeline -> ask(BucketService.Deleted.class, replyTo -> new BucketService.Delete(id, replyTo))
                                 .thenApply(deleted -> timeline));
+    }
+
+    @Override
+    public CompletionStage<Leftovers> leftOf(List<TimelineId> deleted) {
+        CompletionStage<Leftovers> all = CompletableFuture.completedStage(Leftovers.NONE);
+        for (List<TimelineId> some :
+                deleted.stream().gather(Gatherers.windowFixed(MOST_LISTED)).toList()) {
+            all = all.thenCompose(
+                    before -> ask(BucketService.Left.class, replyTo -> new BucketService.FindLeft(some, replyTo))
+                            .thenApply(answer -> before.and(answer.leftovers())));
+        }
+        return all;
     }
 
     private CompletionStage<Timeline> requireUnknown(TimelineId id) {

@@ -130,6 +130,12 @@ record PageserverHistory(
 
     @Override
     public void sweep() throws IOException {
-        deletion.sweep();
+        try {
+            deletion.sweep();
+        } finally {
+            if (cache.isPresent()) {
+                cache.get().forgetVanished();
+            }
+        }
     }
 }

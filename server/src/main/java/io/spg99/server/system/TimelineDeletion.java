@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
@@ -83,6 +84,16 @@ public final class TimelineDeletion {
                 marks.remove(mark.getKey());
             }
         }
+    }
+
+    /** Returns the time before which no timeline is deleted, unless it has passed. */
+    public Optional<Instant> deferredUntil() throws IOException {
+        if (!defers()) {
+            return Optional.empty();
+        }
+        DeletionTime time = clock.get();
+        Instant firstRun = system.firstRunAt(time.now());
+        return Optional.of(time.postponed(firstRun, firstRun.plus(DEFERRAL)));
     }
 
     private boolean defers() throws IOException {

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import io.spg99.control.cluster.UnknownTimelines.Leftovers;
 import io.spg99.control.cluster.UnknownTimelines.Timeline;
 import io.spg99.lifecycle.model.LocatedMoment;
 import io.spg99.lifecycle.model.StoredBase;
@@ -105,6 +106,8 @@ class BucketMessagesTest {
                         new Timeline(id, Optional.of(owner), 1, Optional.of(source), Optional.empty()),
                         new Timeline(id, Optional.empty(), 1, Optional.empty(), Optional.of("damaged")))),
                 new BucketService.Deleted(),
+                new BucketService.FindLeft(List.of(id), replyTo),
+                new BucketService.Left(new Leftovers(1, List.of(owner), Optional.of(Instant.EPOCH))),
                 new BucketService.Refusal("shared"),
                 new BucketService.Failed("away"));
     }

@@ -33,9 +33,18 @@ public final class DeletionCommands {
                                 DeletionCommands::delete)
                         .option("--force", "Delete it even if it has clients or subscriptions.")
                         .option("--purge", "Remove its data for good, also if it is deleted already.")
+                        .option(
+                                ErasureCommand.OPTION,
+                                "With --purge: also its branches and deleted copies, with a receipt.")
+                        .option("--dry-run", "With --with-branches: only list them, or show the receipt again.")
+                        .option("--count N", "With --with-branches: how many databases you expect. --yes needs it.")
                         .option("--if-exists", "Succeed if there is no such database.")
                         .option("-y, --yes", "Do not ask for confirmation."))
-                .examples("acme/shop", "acme/shop --force --yes", "acme/shop --purge");
+                .examples(
+                        "acme/shop",
+                        "acme/shop --force --yes",
+                        "acme/shop --purge",
+                        "acme/shop --purge --with-branches --wait");
     }
 
     public static Command undelete() {
@@ -94,6 +103,10 @@ public final class DeletionCommands {
     }
 
     private static void delete(Call call) {
+        if (ErasureCommand.isWanted(call)) {
+            ErasureCommand.run(call);
+            return;
+        }
         DatabaseName name = call.database();
         boolean purge = call.has("--purge");
         Optional<Json> kept =
@@ -116,9 +129,7 @@ public final class DeletionCommands {
         if (!database.isNull(ImportApi.FIELD)) {
             FollowCommands.beforeDeletion(call, database);
         }
-        // The session that has cleaned the source may still count as a client.
-        boolean following = database.get(ImportApi.FIELD).text("status").equals("following");
-        String force = call.has("--force") || following ? "true" : "";
+        String force = call.has("--force") || isFollowing(database) ? "true" : "";
         String path = Api.query(DatabaseName.pathById(database), "force", force, "purge", purge ? "true" : "");
         // An earlier deletion may have ended since the database was read.
         Json deleted = call.has("--if-exists")
@@ -138,6 +149,11 @@ public final class DeletionCommands {
         if (!purge) {
             KeptDatabases.sayHowLong(call, name, deleted);
         }
+    }
+
+    /** The session that has cleaned the source of such an import may still count as a client. */
+    static boolean isFollowing(Json database) {
+        return database.get(ImportApi.FIELD).text("status").equals("following");
     }
 
     /** Fails before anybody is asked to confirm what the server would refuse. */
@@ -165,14 +181,40 @@ public final class DeletionCommands {
                                     + " 'spg99 db delete %s/%s --purge' purges the one that was deleted at %s")
                             .formatted(name.tenant(), id, database.text("deleted_at")));
         }
-        call.confirm("Remove the data of %s on %s for good? It was deleted at %s."
-                .formatted(name, call.serverUrl(), database.text("deleted_at")));
+        String staying = branchesThatStay(call, database);
+        call.confirm("Remove the data of %s on %s for good? It was deleted at %s. %s"
+                .formatted(name, call.serverUrl(), database.text("deleted_at"), staying)
+                .strip());
         Json purged = call.api().call("DELETE", Api.query(DatabaseName.pathById(database), "purge", "true"), Json.NULL);
         call.output().text("Removing the data of %s for good.".formatted(name), purged);
+        if (!staying.isEmpty()) {
+            call.say(staying);
+        }
     }
 
-    /** Returns a sentence, or nothing if the database has no branches. */
+    /** Returns sentences, or nothing if the database has no branches. */
     private static String branchesThatStay(Call call, Json database) {
+        if (!call.has("--purge")) {
+            return liveBranches(call, database);
+        }
+        DatabaseName name = new DatabaseName(call.database().tenant(), database.text("id"));
+        // The purge itself explains why a key may not read this, and it also works for more branches than an erasure.
+        Api.Answer plan = call.api().send("GET", name.path() + ErasureCommand.PATH, "");
+        if (!plan.good()) {
+            return database.isNull("deleted_at") ? liveBranches(call, database) : "";
+        }
+        List<String> branches = plan.json().items("databases").stream()
+                .skip(1)
+                .filter(branch -> branch.text("state").matches("live|deleted"))
+                .map(branch -> branch.text("name") + (branch.text("state").equals("live") ? "" : " (deleted)"))
+                .toList();
+        return branches.isEmpty()
+                ? ""
+                : "Its branches stay, with their data: %s. 'spg99 db delete %s --purge %s' purges them too."
+                        .formatted(Cells.some(branches), name, ErasureCommand.OPTION);
+    }
+
+    private static String liveBranches(Call call, Json database) {
         DatabaseName name = call.database();
         List<String> branches = call.api().all(Api.query(name.listPath(), "parent", name.database())).stream()
                 .filter(branch -> branch.get("parent_id").equals(database.get("id")))

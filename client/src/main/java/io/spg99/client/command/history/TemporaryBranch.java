@@ -8,9 +8,9 @@ import io.spg99.client.database.DatabaseWaits;
 import io.spg99.client.io.Failure;
 import io.spg99.client.io.Json;
 import io.spg99.client.option.HistoryRetention;
+import io.spg99.settings.TemporaryName;
 import java.net.HttpURLConnection;
 import java.time.Duration;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Executors;
@@ -18,7 +18,10 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 
-/** A branch that one command needs for a while. If the command is killed, nothing renews its expiry, and it expires. */
+/**
+ * A branch that one command needs for a while. If the command is killed, nothing renews its expiry, and it expires. The
+ * server knows it by its name and its settings, and does not keep it as a deleted database.
+ */
 public final class TemporaryBranch {
 
     public static final Duration RENEWAL = Duration.ofMinutes(1);
@@ -29,14 +32,8 @@ public final class TemporaryBranch {
     /** A branch lives this long if it is kept, or if the key cannot change settings. No work on it can take longer. */
     private static final String LIFETIME_WITHOUT_RENEWAL = "24h";
 
-    /** An expiry must lie in the future when the server stores it. */
-    private static final String SOON = "2s";
-
-    /** Leaves room for the suffix in a name of 63 characters. */
-    private static final int PREFIX_LENGTH = 40;
-
     /** Says what the API key may do besides creating and deleting a branch. */
-    public record Rights(boolean renews, boolean purges) {
+    public record Rights(boolean renews) {
 
         /** @throws Failure that begins with {@code user}, if the key could not create and delete a branch */
         public static Rights require(Api api, String user) {
@@ -46,9 +43,7 @@ public final class TemporaryBranch {
                 throw api.forbidden(user + " creates and deletes a temporary branch, so it needs an API key with"
                         + " can_create_db and can_delete");
             }
-            return new Rights(
-                    permissions.contains(Json.of("can_scale")),
-                    key.text("scope").equals("global"));
+            return new Rights(permissions.contains(Json.of("can_scale")));
         }
     }
 
@@ -65,10 +60,10 @@ public final class TemporaryBranch {
     public TemporaryBranch(Call call, DatabaseName parent, String purpose, Rights rights) {
         this.call = call;
         this.rights = rights;
-        String prefix =
-                parent.database().substring(0, Math.min(parent.database().length(), PREFIX_LENGTH));
-        String suffix = HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextInt());
-        this.name = new DatabaseName(parent.tenant(), prefix + "_" + purpose + "_" + suffix);
+        this.name = new DatabaseName(
+                parent.tenant(),
+                TemporaryName.of(
+                        parent.database(), purpose, ThreadLocalRandom.current().nextInt()));
     }
 
     public DatabaseName name() {
@@ -144,26 +139,7 @@ public final class TemporaryBranch {
 
     public synchronized void delete() {
         if (end()) {
-            sendDeletion(false);
-        }
-    }
-
-    /**
-     * Deletes the branch so that its data is kept as briefly as the key allows. Hundreds of deleted branches would
-     * otherwise count against the tenant's limit for a week. An expired database is kept for only an hour.
-     */
-    public synchronized void discard() {
-        if (end() && (rights.purges() || !rights.renews() || !expiresSoon())) {
-            sendDeletion(rights.purges());
-        }
-    }
-
-    private boolean expiresSoon() {
-        try {
-            expireIn(SOON);
-            return true;
-        } catch (Failure e) {
-            return false;
+            sendDeletion();
         }
     }
 
@@ -175,9 +151,9 @@ public final class TemporaryBranch {
         return left;
     }
 
-    private void sendDeletion(boolean purge) {
+    private void sendDeletion() {
         try {
-            String path = Api.query(name.path(), "force", "true", "purge", purge ? "true" : "");
+            String path = Api.query(name.path(), "force", "true");
             Api.Answer answer = call.api().send("DELETE", path, "");
             if (!answer.good() && answer.status() != HttpURLConnection.HTTP_NOT_FOUND) {
                 throw call.api().failure(name.path(), answer);

@@ -29,6 +29,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.apache.pekko.Done;
 
 /**
@@ -155,12 +156,18 @@ public final class Removal {
             case OBJECTS -> requests.ask(() -> deleteObjects(database));
             case CATALOG ->
                 requests.ask(
-                        () -> actor.services().catalog().remove(database.spec().databaseId()));
+                        () -> actor.services().catalog().remove(database.spec().databaseId(), allTimelines(database)));
         }
     }
 
-    /** Also deletes the timelines whose seals may have begun. */
-    private CompletionStage<Done> deleteObjects(Existing database) {
+    private List<TimelineId> allTimelines(Existing database) {
+        Stream<TimelineId> former = database.timelines().former().stream()
+                .map(one -> new TimelineId(one.base().timelineId()));
+        return Stream.concat(former, presentTimelines(database).stream()).toList();
+    }
+
+    /** Also returns the timelines whose seals may have begun. */
+    private Set<TimelineId> presentTimelines(Existing database) {
         TimelineId current = database.spec().timeline();
         Set<TimelineId> all = new LinkedHashSet<>();
         database.timelines().restoring().ifPresent(restore -> all.add(new TimelineId(restore.timelineId())));
@@ -170,9 +177,13 @@ public final class Removal {
             all.add(Timelines.afterRecovery(current, actor.services().recovery()));
         }
         all.add(current);
+        return all;
+    }
+
+    private CompletionStage<Done> deleteObjects(Existing database) {
         TimelineStore timelines = actor.services().timelines();
         CompletionStage<Done> deleted = uploadEnded.get();
-        for (TimelineId timeline : all) {
+        for (TimelineId timeline : presentTimelines(database)) {
             deleted = deleted.thenCompose(done -> timelines.delete(timeline));
         }
         return deleted;

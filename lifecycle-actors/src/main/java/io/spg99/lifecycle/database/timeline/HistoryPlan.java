@@ -10,6 +10,7 @@ import io.spg99.lifecycle.database.event.SnapshotWait;
 import io.spg99.lifecycle.model.Base;
 import io.spg99.lifecycle.model.RestorePoint;
 import io.spg99.lifecycle.setting.Protection;
+import io.spg99.lifecycle.setting.TemporaryCopy;
 import io.spg99.postgres.wal.Lsn;
 import io.spg99.postgres.wal.TimelineId;
 import java.time.Duration;
@@ -52,7 +53,10 @@ public record HistoryPlan(Existing database, Measures known) {
         return Protection.isOn(database.spec().tunables().more())
                 ? Optional.empty()
                 : database.hiddenBy()
-                        .map(last -> time.postponed(last.at(), last.purgeAt()))
+                        // Only an earlier release has kept a temporary copy.
+                        .map(last -> TemporaryCopy.is(database.spec())
+                                ? last.at()
+                                : time.postponed(last.at(), last.purgeAt()))
                         .or(() -> expiresAt().map(due -> time.postponed(database.createdAt(), due)));
     }
 

@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -338,8 +339,9 @@ public final class CopyPass {
         DelayedDeletion deletion =
                 new DelayedDeletion(transfers, settings.delay(), time.forDeletions(settings, checked.noted()));
         Set<TimelineId> inUse = checked.inUse();
+        Predicate<TimelineId> unused =
+                timeline -> checked.passed() && !timeline.equals(catalog()) && !inUse.contains(timeline);
         for (TimelineId timeline : dueForDeletion(deletion)) {
-            boolean unused = checked.passed() && !timeline.equals(catalog()) && !inUse.contains(timeline);
             deletion.apply(timeline, unused);
             updates.onDeleted(timeline);
         }

@@ -321,6 +321,24 @@ class CopyPassTest {
     }
 
     @Test
+    void givenABranchThatWasPurgedBeforeItsFirstPass_whenItsParentAndChildArePurged_thenNoLayerStays()
+            throws IOException {
+        String parent = TimelineCopy.prefix(timeline("shop"));
+        platform.delete("preview");
+        passAndCheck(copy);
+        platform.delete("nested");
+        platform.delete("shop");
+        passAndCheck(copy);
+        assertFalse(copy.list(parent + "layers/").isEmpty());
+
+        platform.pass(DELAY.plusHours(1));
+        platform.create("other");
+        passAndCheck(copy);
+
+        assertEquals(List.of(), copy.list(parent));
+    }
+
+    @Test
     void givenThatTheCopyKeepsItsEarlierCatalog_thenItMarksAPurgeButNotTheTimelineThatRecoversADatabase()
             throws IOException {
         platform.create("erased");

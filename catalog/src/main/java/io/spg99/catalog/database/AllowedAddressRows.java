@@ -33,7 +33,7 @@ public final class AllowedAddressRows {
     public CompletionStage<Map<String, List<String>>> of(List<String> databaseIds) {
         String select = "SELECT database_id, ranges FROM catalog.allowed_addresses WHERE database_id = ANY (?)";
         return sql.ofDatabases(databaseIds)
-                .transaction(connection -> map(connection, select, row -> Queries.texts(row, 2), databaseIds));
+                .read(connection -> map(connection, select, row -> Queries.texts(row, 2), databaseIds));
     }
 
     public CompletionStage<Done> set(String databaseId, List<String> ranges) {

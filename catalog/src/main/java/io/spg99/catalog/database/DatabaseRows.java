@@ -256,7 +256,14 @@ public final class DatabaseRows {
     public CompletionStage<Optional<DatabaseRow>> find(String tenantId, String nameOrId) {
         String where = "WHERE d.tenant_id = ? AND (d.name = ? OR d.id = ?) ORDER BY (d.id = ?) DESC LIMIT 1";
         return sql.ofTenant(tenantId)
-                .first(DatabaseRow.SELECT_LISTED + where, DatabaseRow::read, tenantId, nameOrId, nameOrId, nameOrId);
+                .read(connection -> first(
+                        connection,
+                        DatabaseRow.SELECT_LISTED + where,
+                        DatabaseRow::read,
+                        tenantId,
+                        nameOrId,
+                        nameOrId,
+                        nameOrId));
     }
 
     /** Returns the name of each of these databases that exists, by its id. */
@@ -266,7 +273,7 @@ public final class DatabaseRows {
         }
         String select = "SELECT id, name FROM catalog.listed_database WHERE id = ANY (?)";
         return sql.ofDatabases(databaseIds)
-                .transaction(connection -> map(connection, select, row -> row.getString(2), databaseIds));
+                .read(connection -> map(connection, select, row -> row.getString(2), databaseIds));
     }
 
     /**
@@ -302,7 +309,7 @@ public final class DatabaseRows {
 
     /** Returns when the platform was last recovered from a bucket. */
     public CompletionStage<Optional<Instant>> lastRecovery() {
-        return sql.transaction(ChangeFilter::lastRecovery);
+        return sql.read(ChangeFilter::lastRecovery);
     }
 
     /** Returns the names of the PostgreSQL builds that the databases run on, whether they are awake or not. */

@@ -76,7 +76,7 @@ public final class ImportRows {
 
     /** The result lacks the databases that have no mark. */
     public CompletionStage<Map<String, UnfinishedImport>> of(List<String> databaseIds) {
-        return sql.ofDatabases(databaseIds).transaction(connection -> read(connection, databaseIds, ""));
+        return sql.ofDatabases(databaseIds).read(connection -> read(connection, databaseIds, ""));
     }
 
     private Map<String, UnfinishedImport> read(Connection connection, List<String> databaseIds, String lock)

@@ -1,6 +1,7 @@
 package io.spg99.catalog.database;
 
 import static io.spg99.catalog.sql.Queries.TEXT;
+import static io.spg99.catalog.sql.Queries.query;
 
 import io.spg99.base.time.ClusterClock;
 import io.spg99.catalog.sql.CatalogSql;
@@ -155,11 +156,12 @@ public final class JobRows {
     /** Returns the time of each of these databases that has one, whether its jobs are on or off. */
     public CompletionStage<Map<String, Instant>> of(List<String> databaseIds) {
         return sql.ofDatabases(databaseIds)
-                .query(
+                .read(connection -> query(
+                        connection,
                         "SELECT database_id, due_at FROM catalog.job_time"
                                 + " WHERE database_id = ANY (string_to_array(?, ',')) AND due_at IS NOT NULL",
                         JobRows::due,
-                        String.join(",", databaseIds))
+                        String.join(",", databaseIds)))
                 .thenApply(rows -> rows.stream().collect(Collectors.toMap(Due::databaseId, Due::at)));
     }
 

@@ -97,7 +97,8 @@ public final class AuditRows {
                 Optional.ofNullable(row.getString(3)),
                 Optional.ofNullable(row.getString(4)));
         return sql.of(caller.requester())
-                .one(NAMES, names, keyId, scopes, tenant, tenant, tenant, database, database, database);
+                .read(connection -> Queries.one(
+                        connection, NAMES, names, keyId, scopes, tenant, tenant, tenant, database, database, database));
     }
 
     /** Adds entries, or raises the count of those that are stored already. Repeating it is harmless. */

@@ -133,6 +133,20 @@ public final class CatalogSql implements AutoCloseable {
         return result;
     }
 
+    /**
+     * Runs one query that changes nothing, and saves the round trip of its commit. Work that writes needs a {@link
+     * #transaction}, because here it could be repeated after it has taken effect.
+     */
+    public <T> CompletionStage<T> read(Work<T> query) {
+        return transaction(connection -> {
+            connection.setAutoCommit(true);
+            T value = query.run(connection);
+            // The driver sends no commit if no transaction has begun.
+            connection.setAutoCommit(false);
+            return value;
+        });
+    }
+
     private CatalogUnavailable refused(RejectedExecutionException cause) {
         return new CatalogUnavailable(
                 threads.isShutDown()

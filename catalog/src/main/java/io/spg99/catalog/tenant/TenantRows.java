@@ -99,7 +99,8 @@ public final class TenantRows {
     /** Finds a tenant by its name, or else by its ID. */
     public CompletionStage<Optional<Tenant>> find(String nameOrId) {
         String select = SELECT + " AND (name = ? OR id = ?) ORDER BY (name = ?) DESC LIMIT 1";
-        return sql.ofTenant(nameOrId).first(select, TenantRows::tenant, nameOrId, nameOrId, nameOrId);
+        return sql.ofTenant(nameOrId)
+                .read(connection -> first(connection, select, TenantRows::tenant, nameOrId, nameOrId, nameOrId));
     }
 
     public static Tenant tenant(ResultSet row) throws SQLException {

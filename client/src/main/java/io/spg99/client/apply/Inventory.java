@@ -157,6 +157,10 @@ final class Inventory {
                 || (setting == DatabaseSetting.SIZE && !hasItsSize(database))) {
             return Optional.empty();
         }
+        if (setting == DatabaseSetting.JOBS && !database.isNull("import")) {
+            // They are only off until the import ends, and the file would turn them off again afterwards.
+            return Optional.empty();
+        }
         if (value.text().isEmpty()) {
             // The word "any" or "none" stands for null and for an empty list.
             return Optional.of(Json.of(setting.defaultValue()));

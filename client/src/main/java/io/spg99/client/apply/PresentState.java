@@ -28,6 +28,7 @@ final class PresentState {
             "parent",
             "parent_id",
             "prepared",
+            "import",
             "scale_state",
             "current_profile",
             "target_profile",

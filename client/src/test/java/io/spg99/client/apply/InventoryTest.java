@@ -103,6 +103,16 @@ class InventoryTest {
     }
 
     @Test
+    void theFileDoesNotTurnOffTheJobsThatAnImportHasOnlyPaused() {
+        add("shop").with("jobs", false).with("import", Json.object().with("status", "following"));
+
+        Outcome printed = inventory("inventory");
+
+        assertTrue(printed.out().contains("shop: {}"), printed::out);
+        assertTrue(printed.err().contains("jobs of these databases: acme/shop"), printed::err);
+    }
+
+    @Test
     void theFileOfSomeTenantsPrunesNothingOfTheOthers() {
         add("shop");
         platform.add("demo", "app");

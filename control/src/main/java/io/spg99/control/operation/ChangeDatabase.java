@@ -178,7 +178,20 @@ final class ChangeDatabase {
         DatabaseSetting roles = DatabaseSetting.SHARED_ROLES;
         String before = roles.valueIn(found.row().shown().more());
         rulesOf.apply(caller).requireMayWiden(roles, before, request.values().getOrDefault(roles, before));
-        return sharing.changing(found, request.values(), () -> store(caller, found, request));
+        return requireNoJobsOfImport(found, request.values())
+                .thenCompose(_ -> sharing.changing(found, request.values(), () -> store(caller, found, request)));
+    }
+
+    /** A pattern or a shared plan can reach such a database, whose jobs would then run here and at its source. */
+    private CompletionStage<?> requireNoJobsOfImport(FoundDatabase found, Map<DatabaseSetting, String> values) {
+        if (!Boolean.parseBoolean(values.get(DatabaseSetting.JOBS))) {
+            return completedStage(true);
+        }
+        return imports.of(found.id())
+                .thenAccept(mark -> mark.ifPresent(_ -> {
+                    throw Refused.conflict(
+                            "the import into the database is unfinished: turn its jobs on when that is complete");
+                }));
     }
 
     private CompletionStage<AppliedChange> store(Caller caller, FoundDatabase found, ChangeRequest.Settings request) {

@@ -143,6 +143,17 @@ class ImportsTest {
     }
 
     @Test
+    void noChangeTurnsJobsOnDuringAnImport_becauseTheSourceStillRunsThem() {
+        report(204, id, "following");
+        for (String method : List.of("PATCH", "PUT")) {
+            Answer refused = send(409, method, dbs + "/shop", "{'jobs':true,'idle_timeout':'1h'}");
+            assertTrue(refused.text("message").contains("is unfinished"), refused.body());
+        }
+        Answer changed = send(200, "PATCH", dbs + "/shop", "{'jobs':false,'idle_timeout':'1h'}");
+        assertFalse(changed.json().path("jobs").asBoolean());
+    }
+
+    @Test
     void aNewImportRefusesTheSettingJobs_becauseItsEndWouldOverrideIt() {
         send(400, "POST", dbs, "{'name':'other','jobs':false,'import':{'source':'old:5432/shop'}}");
     }

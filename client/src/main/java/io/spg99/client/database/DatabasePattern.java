@@ -3,6 +3,8 @@ package io.spg99.client.database;
 import io.spg99.client.api.DatabaseName;
 import io.spg99.client.io.Failure;
 import io.spg99.client.io.Json;
+import io.spg99.settings.TemporaryName;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 
 /** The rules for {@code TENANT/DB} with {@code *} and {@code ?}, which names many databases. */
@@ -24,14 +26,14 @@ public final class DatabasePattern {
     }
 
     /** @param pattern one part of a parsed pattern */
-    public static Pattern glob(String pattern) {
-        return Pattern.compile(pattern.replace("$", "\\$").replace('?', '.').replaceAll("\\*+", ".*"));
+    public static Predicate<String> glob(String pattern) {
+        return Pattern.compile(pattern.replace("$", "\\$").replace('?', '.').replaceAll("\\*+", ".*"))
+                .asMatchPredicate();
     }
 
     /** Whether a command or the platform has made it for a short while. A wildcard skips it. */
     public static boolean isTemporary(Json database) {
-        return !database.isNull("expires_at")
-                && database.text("name").matches(".*_(rehearsal|export|diff|table)_\\p{XDigit}{8}");
+        return !database.isNull("expires_at") && TemporaryName.matches(database.text("name"));
     }
 
     /** A wildcard skips these too. */

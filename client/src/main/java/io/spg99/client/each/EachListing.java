@@ -3,6 +3,7 @@ package io.spg99.client.each;
 import io.spg99.client.api.Api;
 import io.spg99.client.api.DatabaseName;
 import io.spg99.client.command.Call;
+import io.spg99.client.database.DatabasePattern;
 import io.spg99.client.each.EachSelection.Selected;
 import io.spg99.client.io.Json;
 import java.util.ArrayList;
@@ -85,7 +86,7 @@ final class EachListing {
         filter.list(path, database -> {
             if (!isDeleting(database)) {
                 listed.put(database.text("id"), Selected.of(database));
-                if (!EachSelection.isTemporary(database)) {
+                if (!DatabasePattern.isTemporary(database)) {
                     parents.add(database.text("parent_id"));
                 }
                 action.accept(database);
@@ -120,7 +121,7 @@ final class EachListing {
 
     /** Whether any database with the labels matches the pattern, changed or not. */
     boolean hasAny(DatabaseName pattern, Predicate<Json> matches) {
-        String list = EachSelection.hasWildcard(pattern.tenant()) ? ALL : pattern.listPath();
+        String list = DatabasePattern.hasWildcard(pattern.tenant()) ? ALL : pattern.listPath();
         if (page(filter.labels().addTo(list), 0).stream().anyMatch(matches)) {
             return true;
         }
@@ -157,7 +158,7 @@ final class EachListing {
                 || (!filter.isEmpty()
                         && hasAny(
                                 Api.query(database.name().listPath(), "parent", database.id()),
-                                branch -> !isDeleting(branch) && !EachSelection.isTemporary(branch)));
+                                branch -> !isDeleting(branch) && !DatabasePattern.isTemporary(branch)));
     }
 
     /** Returns empty for a database that is no branch, or whose parent was deleted before the command. */

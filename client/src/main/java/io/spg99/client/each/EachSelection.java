@@ -1,16 +1,19 @@
 package io.spg99.client.each;
 
+import static io.spg99.client.database.DatabasePattern.glob;
+import static io.spg99.client.database.DatabasePattern.hasWildcard;
+import static io.spg99.client.database.DatabasePattern.isTemporary;
+
 import io.spg99.client.api.Api;
 import io.spg99.client.api.DatabaseName;
 import io.spg99.client.command.Call;
-import io.spg99.client.command.history.TemporaryBranch;
+import io.spg99.client.database.DatabasePattern;
 import io.spg99.client.io.Cells;
 import io.spg99.client.io.Failure;
 import io.spg99.client.io.Json;
 import io.spg99.client.io.TextInput;
 import io.spg99.client.option.PostgresOptions;
 import io.spg99.settings.Plural;
-import io.spg99.settings.TemporaryName;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -27,7 +30,6 @@ import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /** Finds the databases of {@code spg99 each}, by its pattern or in the file of {@code --from}, and by its filter. */
@@ -235,33 +237,11 @@ final class EachSelection {
 
     /** A label alone selects among the databases of all tenants. */
     private DatabaseName pattern() {
-        String text = call.optionalArgument(0).orElse("*/*");
-        if (!text.matches("[\\w$*?-]+/[\\w$*?-]+")) {
-            throw Failure.wrongCall(
-                    "'%s' is not a pattern: write TENANT/DATABASE with * and ?, such as 'shop/customer_*'"
-                            .formatted(text));
-        }
-        return DatabaseName.parse(text);
-    }
-
-    static boolean hasWildcard(String pattern) {
-        return pattern.contains("*") || pattern.contains("?");
-    }
-
-    private static Predicate<String> glob(String pattern) {
-        return Pattern.compile(pattern.replace("$", "\\$").replace('?', '.').replaceAll("\\*+", ".*"))
-                .asMatchPredicate();
-    }
-
-    /**
-     * Whether it is a {@link TemporaryBranch}, or another temporary one. None is a customer.
-     */
-    static boolean isTemporary(Json database) {
-        return !database.isNull("expires_at") && TemporaryName.matches(database.text("name"));
+        return DatabasePattern.parse(call.optionalArgument(0).orElse("*/*"));
     }
 
     private Optional<Skip> whySkipped(Json database) {
-        if (database.text("name").matches("postgres|template1")) {
+        if (DatabasePattern.isMaintenance(database)) {
             return Optional.of(Skip.MAINTENANCE);
         }
         // A protected database does not expire, whatever its date says.

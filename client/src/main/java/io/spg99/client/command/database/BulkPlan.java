@@ -16,7 +16,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.regex.Pattern;
+import java.util.function.Predicate;
 
 /**
  * What {@code db set} would do to the databases that a pattern and labels select. The plan is complete before the first
@@ -41,8 +41,8 @@ record BulkPlan(List<Target> targets, int unchanged) {
         DatabaseName pattern = DatabasePattern.parse(call.argument(0));
         boolean anyTenant = DatabasePattern.hasWildcard(pattern.tenant());
         boolean anyName = DatabasePattern.hasWildcard(pattern.database());
-        Pattern tenants = DatabasePattern.glob(anyTenant ? pattern.tenant() : "*");
-        Pattern names = DatabasePattern.glob(pattern.database());
+        Predicate<String> tenants = DatabasePattern.glob(anyTenant ? pattern.tenant() : "*");
+        Predicate<String> names = DatabasePattern.glob(pattern.database());
         Map<String, Json> wanted = withDefaults(call.api(), settings);
         List<Target> targets = new ArrayList<>();
         List<String> maintenance = new ArrayList<>();
@@ -51,8 +51,8 @@ record BulkPlan(List<Target> targets, int unchanged) {
         call.api().forEach(where.addTo(anyTenant ? "/v2/dbs?sort=created_at" : pattern.listPath()), database -> {
             DatabaseName name = new DatabaseName(database.text("tenant"), database.text("name"));
             if (!where.matches(database)
-                    || !tenants.matcher(name.tenant()).matches()
-                    || !names.matcher(name.database()).matches()
+                    || !tenants.test(name.tenant())
+                    || !names.test(name.database())
                     || database.text("state").equals("deleting")
                     || (anyName && DatabasePattern.isTemporary(database))) {
                 return;

@@ -98,8 +98,12 @@ class BulkSetTest {
 
     @Test
     void aWildcardSkipsMaintenanceAndTemporaryDatabases() {
-        platform.add("acme", "postgres", "ada_export_0123abcd");
-        database("ada_export_0123abcd").with("expires_at", "2099-01-01T00:00:00Z");
+        platform.add("acme", "postgres");
+        for (String purpose : List.of("diff", "export", "migration", "rehearsal", "table")) {
+            String name = "ada_%s_0123abcd".formatted(purpose);
+            platform.add("acme", name);
+            database(name).with("expires_at", "2099-01-01T00:00:00Z");
+        }
 
         expect(0, "db set acme/* --idle-timeout 1h --yes", "skips the maintenance databases: acme/postgres");
         assertEquals(3, platform.changes.size(), platform.changes::toString);

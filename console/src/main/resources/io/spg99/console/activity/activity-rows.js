@@ -86,6 +86,9 @@ export function hasRoutineReason({ reason = '' }) {
 
 /** Returns the names of the texts that could explain a change, the most exact first. @param {Happening} event */
 export function reasonWords(event) {
+  if (event.kind === 'storage') {
+    return [`storage_${event.to}`];
+  }
   if (event.kind === 'takeover') {
     return [causesOf(event).includes('restart') ? 'why_takeover_restart' : 'why_takeover'];
   }

@@ -66,7 +66,7 @@ function sourceView({ database, at, at_lsn }) {
 /** @param {{setting: string, from: string, to: string}} change */
 function settingView({ setting, from, to }) {
   /** @param {string} value */
-  const text = (value) => (PROFILES.includes(value) ? profileText(value) : TIME.test(value) ? moment(value) : t(VALUES[value] ?? value));
+  const text = (value) => (setting === 'name' ? value : PROFILES.includes(value) ? profileText(value) : TIME.test(value) ? moment(value) : t(VALUES[value] ?? value));
   return html`<span class="change">${t(setting)}: ${text(from)} → <b>${text(to)}</b></span>`;
 }
 

@@ -42,6 +42,10 @@
  * @property {string | null} read_dsn without the password
  * @property {string[]} [allowed_addresses]
  * @property {number | null} [max_storage_bytes]
+ * @property {number | null} [database_bytes] the size that max_storage_bytes counts
+ * @property {'ok' | 'nearly_full' | 'full' | null} [storage_state]
+ * @property {string | null} [changed_at]
+ * @property {Record<string, string>} [labels]
  * @property {number | null} [max_wal_rate]
  * @property {number} [cpu_used]
  * @property {number} [wal_bytes_per_second]
@@ -182,6 +186,21 @@
 
 /** @typedef {{kind: string, name: string, message: string}} Loss */
 
+/**
+ * @typedef {object} Erasure its plan or its receipt
+ * @property {string} id of the database
+ * @property {string} tenant
+ * @property {string} name
+ * @property {'planned' | 'erasing' | 'erased'} state
+ * @property {number} count
+ * @property {string | null} purged_at
+ * @property {string | null} waiting_for
+ * @property {string | null} delayed_until
+ * @property {{id: string, name: string, state: string, protected: boolean, purged_at: string | null}[]} databases
+ * @property {{id: string, name: string, reason: string, note: string}[]} shared
+ * @property {{place: string, until: string | null, note: string}[]} remains
+ */
+
 /** @typedef {{id: number, at: string, severity: string, code: string | null, process: number | null, message: string}} LogLine */
 
 /**
@@ -253,6 +272,7 @@
  * @property {string} tenant
  * @property {string} [name] of a database; without it, all of the tenant's
  * @property {string | null} [deleted_at]
+ * @property {Record<string, string>} [labels]
  * @property {number} cu_hours
  * @property {number} storage_bytes
  * @property {number} history_bytes the part of storage_bytes that only the history needs
@@ -269,6 +289,7 @@
  * @property {number} storage_bytes
  * @property {number} egress_bytes
  * @property {Used[]} tenants
+ * @property {number} total_tenants
  * @property {Used[]} databases
  * @property {number} total
  * @property {{at: string, cu_hours: number, egress_bytes: number}[]} times

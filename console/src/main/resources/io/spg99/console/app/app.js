@@ -62,14 +62,16 @@ function pageFor() {
       return new LaterPage(async () => new (await import('../databases/tenants.js')).TenantsPage());
     case 'deleted':
       return new LaterPage(async () => new (await import('../databases/deleted.js')).DeletedPage());
+    case 'erasure':
+      return new LaterPage(async () => new (await import('../databases/erasure.js')).ErasurePage(tenant, name));
     case 'keys':
       return new LaterPage(async () => new (await import('../access/keys.js')).KeysPage());
     case 'people':
       return new LaterPage(async () => new (await import('../access/people.js')).PeoplePage());
     case 'confirm-login':
-      return new LaterPage(async () => new (await import('../access/confirm-login.js')).ConfirmLoginPage(first === 'confirm-login' ? tenant : undefined));
+      return new LaterPage(async () => new (await withStyle('access/confirm-login.css', import('../access/confirm-login.js'))).ConfirmLoginPage(first === 'confirm-login' ? tenant : undefined));
     case 'usage':
-      return new LaterPage(async () => new (await import('../monitoring/usage.js')).UsagePage());
+      return new LaterPage(async () => new (await withStyle('monitoring/usage.css', import('../monitoring/usage.js'))).UsagePage(query));
     case 'cluster':
       return new LaterPage(async () => new (await withStyle('cluster/cluster.css', import('../cluster/cluster-page.js'))).ClusterPage());
     case 'page_reads':
@@ -250,7 +252,7 @@ function menuView() {
 function openFinder() {
   // A second press while the module loads must not open a second dialog.
   attempt(async () => {
-    const finder = await import('./finder.js');
+    const finder = await withStyle('app/finder.css', import('./finder.js'));
     if (!document.querySelector('dialog[open]')) {
       finder.openFinder();
     }

@@ -10,7 +10,7 @@ import { nested } from '../api/lineage.js';
 import * as live from '../api/live.js';
 import { PROFILES, profileText } from '../ui/profiles.js';
 import { may } from '../api/rights.js';
-import { branchTagsView, byKey, depthClass, emptyView, failedView, loadingView, shownState, stateView, update } from '../ui/ui.js';
+import { branchTagsView, byKey, changedView, dataSizeView, depthClass, emptyView, failedView, isBadLabel, labelFilterView, labelsView, loadingView, shownState, stateView, update } from '../ui/ui.js';
 import { t } from '../ui/words.js';
 
 /** @typedef {import('../api/types.js').Database} Database */
@@ -60,6 +60,7 @@ export class DatabasesPage {
   constructor(query) {
     this.text = query.get('search') ?? '';
     this.state = query.get('state') ?? '';
+    this.label = query.getAll('label').join(',');
     this.sort = query.get('sort') ?? COLUMNS[0].sort;
     this.offset = Number(query.get('offset') ?? 0) || 0;
     /** @type {Found | undefined} */
@@ -71,6 +72,8 @@ export class DatabasesPage {
     /** Loaded if the list is empty or has an unfinished import. @type {typeof import('./moving-in.js') | undefined} */
     this.movingIn = undefined;
     this.exampleTenant = '';
+    /** The empty answer to a filter that was just removed does not mean that there is no database. */
+    this.wasFiltered = false;
     this.asked = 0;
     /** Something that the list may not tell yet. */
     this.happened = false;
@@ -122,6 +125,7 @@ export class DatabasesPage {
       limit: String(SHOWN),
       offset: String(this.offset),
       ...(this.state ? { state: this.state } : {}),
+      ...(this.label ? { label: this.label } : {}),
     });
     try {
       const found = await get(`/v2/dbs?${query}`);
@@ -129,6 +133,7 @@ export class DatabasesPage {
         return;
       }
       this.found = found;
+      this.wasFiltered = this.isFiltered();
       this.problem = undefined;
       this.loadMovingIn(found);
     } catch (error) {
@@ -136,6 +141,10 @@ export class DatabasesPage {
         return;
       }
       this.problem = error;
+      if (isBadLabel(this.label, error)) {
+        this.found = { items: [], total: 0, states: {} };
+        this.wasFiltered = true;
+      }
     }
     const calm = !this.happened && this.found?.items.every(({ state }) => state === 'stopped');
     this.happened = false;
@@ -145,7 +154,7 @@ export class DatabasesPage {
 
   /** A failure needs no message, because the next load tries again. @param {Found} found */
   async loadMovingIn({ total, items }) {
-    const isEmpty = total === 0 && !this.text && !this.state && may('can_create_db');
+    const isEmpty = total === 0 && !this.isFiltered() && may('can_create_db');
     if (isEmpty || items.some((database) => database.import)) {
       this.movingIn = await import('./moving-in.js').catch(() => undefined);
       this.exampleTenant = (isEmpty && (await this.movingIn?.exampleTenant())) || '';
@@ -154,13 +163,13 @@ export class DatabasesPage {
   }
 
   /**
-   * @param {{text?: string, state?: string, sort?: string, offset?: number}} wanted
+   * @param {{text?: string, state?: string, label?: string, sort?: string, offset?: number}} wanted
    * @param {number} [millis]
    */
   look(wanted, millis = 0) {
     Object.assign(this, { offset: 0 }, wanted);
     const query = new URLSearchParams();
-    Object.entries({ search: this.text, state: this.state, sort: this.sort === COLUMNS[0].sort ? '' : this.sort }).forEach(
+    Object.entries({ search: this.text, state: this.state, label: this.label, sort: this.sort === COLUMNS[0].sort ? '' : this.sort }).forEach(
       ([name, value]) => value && query.set(name, value),
     );
     if (this.offset > 0) {
@@ -170,6 +179,10 @@ export class DatabasesPage {
     history.replaceState(null, '', `#/databases${query.size > 0 ? `?${query}` : ''}`);
     this.loadIn(millis);
     update();
+  }
+
+  isFiltered() {
+    return !!(this.text || this.state || this.label);
   }
 
   showsLoad() {
@@ -189,8 +202,8 @@ export class DatabasesPage {
 
   /** @param {Found} found */
   listView(found) {
-    const filtered = this.text !== '' || this.state !== '';
-    if (found.total === 0 && !filtered) {
+    const filtered = this.isFiltered();
+    if (found.total === 0 && !filtered && !this.wasFiltered) {
       return html`${emptyView(
         t('no_databases'),
         t('no_databases_hint'),
@@ -202,7 +215,7 @@ export class DatabasesPage {
     const isGone = (/** @type {string | null} */ id) => !filtered && found.total === found.items.length && !found.items.some((one) => one.id === id);
     return html`${this.toolsView(found)}
       ${found.total === 0
-        ? emptyView(t('no_match'), html`<button class="quiet" @click=${() => this.look({ text: '', state: '' })}>${t('clear_filters')}</button>`)
+        ? emptyView(t(isBadLabel(this.label, this.problem) ? 'e_BadRequest' : this.label ? 'no_label_match' : 'no_match'), html`<button class="quiet" @click=${() => this.look({ text: '', state: '', label: '' })}>${t('clear_filters')}</button>`)
         : html`<table class="list databases">
               <thead>
                 <tr>
@@ -239,6 +252,7 @@ export class DatabasesPage {
         />
         <kbd>/</kbd>
       </label>
+      ${labelFilterView(this.label, this.problem, (label) => this.look({ label }))}
       <div class="chips" role="group" aria-label=${t('state')}>
         ${chip('')} ${STATES.filter((state) => found.states[state] || this.state === state).map(chip)}
       </div>
@@ -265,19 +279,20 @@ export class DatabasesPage {
    * @param {(id: string | null) => boolean} isGone
    */
   rowView(database, depth, isGone) {
-    const { tenant, name, parent, parent_id, state, last_error, held_back, cpu_used } = database;
+    const { tenant, name, parent, parent_id, state, last_error, held_back, cpu_used, storage_state } = database;
     return html`<tr>
       <td class="name">
         <div class=${depthClass(depth)}>
           <a href=${addressOf(database)}><span>${tenant} / </span>${name}</a>
           ${parent ? html`<small>${t(isGone(parent_id) ? 'branch_of_deleted' : 'branch_of', database)}</small>` : nothing} ${branchTagsView(database)}
-          ${database.import ? this.movingIn?.briefView(database.import) : nothing}
+          ${database.import ? this.movingIn?.briefView(database.import) : nothing} ${labelsView(database)}
         </div>
       </td>
       <td>
         ${stateView(shownState(database))}
         ${state === 'ready' && last_error ? html`<small class="tag problem" title=${last_error}>${t('problem_other')}</small>` : nothing}
         ${held_back ? html`<small class="tag" title=${held_back}>${t('held_back')}</small>` : nothing}
+        ${storage_state?.endsWith('full') ? html`<small class="tag problem">${t(`storage_${storage_state}`)}</small>` : nothing}
       </td>
       <td>
         ${database.current_profile}${database.target_profile === database.current_profile ? nothing : html` → ${database.target_profile}`}
@@ -287,8 +302,8 @@ export class DatabasesPage {
             (figure, i) => html`<td class=${figure === '–' ? 'wide' : 'load'} data-name=${t(LOAD[i].name)}>${figure}</td>`,
           )
         : html`<td class="wide">${count(database.active_connections)}</td>
-            <td class="wide">${size(database.storage_bytes)}</td>
-            <td class="wide" title=${moment(database.last_used_at)}>${ago(database.last_used_at)}</td>`}
+            <td class="wide">${size(database.storage_bytes)} ${dataSizeView(database)}</td>
+            <td class="wide" title=${moment(database.last_used_at)}>${ago(database.last_used_at)} ${changedView(database)}</td>`}
       <td class="actions">
         ${canWake(database) ? html`<button class="quiet small" @click=${() => wake(database)}>${t('wake')}</button>` : nothing}
         ${canStop(database) ? html`<button class="quiet small" @click=${() => stop(database)}>${t('stop')}</button>` : nothing}

@@ -4,11 +4,13 @@ import { html, nothing } from 'lit-html';
 import { addressOf, get, pathOf, post, remove } from '../api/api.js';
 import * as live from '../api/live.js';
 import { NAME } from '../api/names.js';
-import { holder, may } from '../api/rights.js';
+import { may } from '../api/rights.js';
 import { askByName } from '../ui/confirming.js';
 import { ago, moment, size } from '../ui/format.js';
+import { pagesView } from '../ui/paged-list.js';
 import { ask, attempt, byKey, emptyView, failedView, loadingView, say, update } from '../ui/ui.js';
 import { t } from '../ui/words.js';
+import { erasureLink, mayPurge } from './deleting.js';
 import './words-deleting.js';
 
 /** @typedef {import('../api/types.js').Database} Database */
@@ -84,9 +86,9 @@ export class DeletedPage {
 
   /** @param {Found} found */
   listView({ items, total }) {
-    /** @param {number} step */
-    const turn = (step) => () => {
-      this.offset += step;
+    /** @param {number} offset */
+    const turn = (offset) => {
+      this.offset = offset;
       this.load();
     };
     return html`<table class="list">
@@ -101,20 +103,11 @@ export class DeletedPage {
           )}
         </tbody>
       </table>
-      ${
-        total > SHOWN || this.offset > 0
-          ? html`<footer class="pages">
-            <span>${t('range', { from: this.offset + 1, to: this.offset + items.length, total })}</span>
-            <button class="quiet small" aria-label=${t('previous')} ?disabled=${this.offset === 0} @click=${turn(-SHOWN)}>←</button>
-            <button class="quiet small" aria-label=${t('next')} ?disabled=${this.offset + items.length >= total} @click=${turn(SHOWN)}>→</button>
-          </footer>`
-          : nothing
-      }`;
+      ${pagesView({ offset: this.offset, shown: items.length, total }, SHOWN, turn)}`;
   }
 
   /** @param {Database} database */
   rowView(database) {
-    const mayPurge = may('can_delete') && holder().scope === 'global';
     return html`<tr>
       <td class="name">${database.tenant} / ${database.name}</td>
       <td title=${moment(database.deleted_at)}>${ago(database.deleted_at)}</td>
@@ -122,7 +115,7 @@ export class DeletedPage {
       <td class="wide">${size(database.storage_bytes)}</td>
       <td class="actions">
         ${may('can_create_db') ? html`<button class="quiet small" @click=${() => attempt(() => askToUndelete(database))}>${t('undelete')}</button>` : nothing}
-        ${mayPurge ? html`<button class="quiet small bad" @click=${() => this.askToPurge(database)}>${t('purge')}</button>` : nothing}
+        ${mayPurge() ? html`<button class="quiet small bad" @click=${() => this.askToPurge(database)}>${t('purge')}</button>` : nothing}
       </td>
     </tr>`;
   }
@@ -134,6 +127,7 @@ export class DeletedPage {
       hint: t('purge_hint', database),
       name: database.name,
       action: t('purge'),
+      more: erasureLink(database),
       work: async () => {
         await remove(`${pathById(database)}?purge=true`);
         say(t('purging', database));

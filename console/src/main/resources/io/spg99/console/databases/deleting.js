@@ -1,12 +1,29 @@
 // The dialog that deletes a database.
 
+import { html, nothing } from 'lit-html';
 import { get, pathOf, remove } from '../api/api.js';
+import { holder, may } from '../api/rights.js';
 import { spanText } from '../history/history-texts.js';
 import { askByName } from '../ui/confirming.js';
 import { moment } from '../ui/format.js';
 import { say } from '../ui/ui.js';
 import { t } from '../ui/words.js';
 import './words-deleting.js';
+
+export function mayPurge() {
+  return may('can_delete') && holder().scope === 'global';
+}
+
+/** @param {{tenant: string, id: string}} database */
+export function erasureAddress({ tenant, id }) {
+  return `#/erasure/${encodeURIComponent(tenant)}/${encodeURIComponent(id)}`;
+}
+
+/** @param {{tenant: string, id: string}} database */
+export function erasureLink(database) {
+  const closeDialog = (/** @type {Event} */ event) => /** @type {Element} */ (event.target).closest('dialog')?.close();
+  return mayPurge() ? html`<a href=${erasureAddress(database)} @click=${closeDialog}>${t('erase_with_copies')}</a>` : nothing;
+}
 
 /** Says until when a deleted database is kept. @param {{name: string, purge_at: string | null}} deleted */
 export function keptText({ name, purge_at: until }) {
@@ -55,6 +72,7 @@ export async function askToDelete(database, then) {
     title: t('delete_database', database),
     hint: hints.filter(Boolean).join(' '),
     name: database.name,
+    more: erasureLink(database),
     work: async () => {
       // The API refuses a subscriber without force, because its slot would fill the source's disk. The hint covers an import.
       const force = Boolean(database.import) || !database.subscriptions?.length;

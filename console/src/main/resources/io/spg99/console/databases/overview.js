@@ -11,7 +11,7 @@ import { DAY } from '../api/local-time.js';
 import { ago, count, duration, milliseconds, moment, size } from '../ui/format.js';
 import { lastErrorView } from '../ui/notice.js';
 import { profileSize } from '../ui/profiles.js';
-import { byKey, shownState, stateView, update } from '../ui/ui.js';
+import { byKey, changedView, dataSizeView, labelsView, shownState, stateView, update } from '../ui/ui.js';
 import { t } from '../ui/words.js';
 import { ConnectCard } from './connect-card.js';
 
@@ -103,13 +103,13 @@ export class OverviewPage {
       <p aria-live="polite">
         ${stateView(state)} <span>${state.startsWith('import_') ? nothing : hint}</span> ${isFine ? html`<b class="fine">${t('no_known_problems')}</b>` : nothing}
       </p>
-      ${isLost() ? nothing : phasesView(database)}
+      ${labelsView(database)} ${isLost() ? nothing : phasesView(database)}
       <div class="problems" aria-live="polite">${problems}</div>
       <dl class="figures">
         <div><dt>${t('profile')}</dt><dd>${database.current_profile} <small>${profileSize(database.current_profile)}</small></dd></div>
         <div><dt>${t('connections')}</dt><dd>${count(database.active_connections)}</dd></div>
-        <div><dt>${t('storage')}</dt><dd>${size(database.storage_bytes)}</dd></div>
-        <div><dt>${t('last_used')}</dt><dd title=${moment(database.last_used_at)}>${ago(database.last_used_at)}</dd></div>
+        <div><dt>${t('storage')}</dt><dd>${size(database.storage_bytes)} ${dataSizeView(database)}</dd></div>
+        <div><dt>${t('last_used')}</dt><dd title=${moment(database.last_used_at)}>${ago(database.last_used_at)} ${changedView(database)}</dd></div>
       </dl>
       ${partsView(database, this.host.branches, job)}
     </section>`;
@@ -135,6 +135,7 @@ function problemViews(database, job) {
   return [
     lastErrorView(database),
     lineView(t('held_back'), database.held_back),
+    database.storage_state?.endsWith('full') ? html`<p class="problem"><b>${t(`storage_${database.storage_state}`)}:</b> ${t('storage_advice')}</p>` : nothing,
     database.point_overdue
       ? html`<p class="problem"><b>${t('point_schedule')}:</b> ${t('point_overdue', { time: moment(database.next_point_at) })}</p>`
       : nothing,

@@ -4,16 +4,21 @@ import { html, nothing, svg } from 'lit-html';
 import { get } from '../api/api.js';
 import { bytes } from './charts.js';
 import { moment, size } from '../ui/format.js';
+import { pagesView } from '../ui/paged-list.js';
 import { localText } from '../api/local-time.js';
-import { byKey, emptyView, failedView, loadingView, update } from '../ui/ui.js';
+import { byKey, emptyView, failedView, isBadLabel, labelFilterView, labelsView, loadingView, update } from '../ui/ui.js';
 import { hasText, language, t } from '../ui/words.js';
 
 /** @typedef {import('../api/types.js').Usage} Usage */
 /** @typedef {import('../api/types.js').Used} Used */
+/** @typedef {Usage & {label: string, offset: number}} Report */
 
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
 const REFRESH_MS = 60_000;
+
+/** The API's largest page. */
+const SHOWN = 500;
 
 /** Longer times come by the day. */
 const HOURS_SHOWN_MS = 2 * DAY_MS;
@@ -38,9 +43,12 @@ function hours(value) {
 }
 
 export class UsagePage {
-  constructor() {
+  /** @param {URLSearchParams} query can have labels, which stay in the address */
+  constructor(query) {
     this.time = 'u_month';
-    /** @type {Usage | undefined} */
+    this.label = query.getAll('label').join(',');
+    this.offset = 0;
+    /** It keeps the label and the offset of its request. @type {Report | undefined} */
     this.usage = undefined;
     /** @type {unknown} */
     this.problem = undefined;
@@ -58,49 +66,64 @@ export class UsagePage {
     clearTimeout(this.soon);
   }
 
-  async load() {
+  /** @param {{time?: string, label?: string, offset?: number}} wanted */
+  look(wanted) {
+    Object.assign(this, { offset: 0, problem: undefined }, wanted);
+    history.replaceState(null, '', `#/usage${this.label ? `?${new URLSearchParams({ label: this.label })}` : ''}`);
+    this.load(true);
+    update();
+  }
+
+  /** @param {boolean} [isNew] whether the shown figures answer another question, so that they must not outlast a failure */
+  async load(isNew = false) {
     clearTimeout(this.soon);
     const mine = ++this.asked;
     const { from, to } = TIMES[this.time]();
-    const query = new URLSearchParams({ from: from.toISOString(), ...(to ? { to: to.toISOString() } : {}), limit: '500' });
+    const { label, offset } = this;
+    const query = new URLSearchParams({
+      from: from.toISOString(),
+      ...(to ? { to: to.toISOString() } : {}),
+      ...(label ? { label } : {}),
+      limit: String(SHOWN),
+      offset: String(offset),
+    });
     try {
       const usage = await get(`/v2/account/usage?${query}`);
       if (mine !== this.asked) {
         return;
       }
-      this.usage = usage;
+      this.usage = { ...usage, label, offset };
       this.problem = undefined;
     } catch (error) {
       if (mine !== this.asked) {
         return;
       }
       this.problem = error;
+      this.usage = isNew ? undefined : this.usage;
     }
     this.soon = setTimeout(() => this.load(), REFRESH_MS);
     update();
   }
 
   view() {
-    /** @param {string} time */
-    const choose = (time) => () => {
-      this.time = time;
-      this.load();
-      update();
-    };
+    const failed = () => (isBadLabel(this.label, this.problem) ? nothing : failedView(this.problem, () => this.load()));
     return html`<header class="title"><h1>${t('usage')}</h1></header>
       <div class="filters">
         <div class="chips" role="group" aria-label=${t('m_range')}>
-          ${Object.keys(TIMES).map((time) => html`<button class="chip" aria-pressed=${time === this.time} @click=${choose(time)}>${t(time)}</button>`)}
+          ${Object.keys(TIMES).map((time) => html`<button class="chip" aria-pressed=${time === this.time} @click=${() => this.look({ time })}>${t(time)}</button>`)}
         </div>
+        ${labelFilterView(this.label, this.problem, (label) => this.look({ label }))}
       </div>
-      ${this.usage ? this.usageView(this.usage) : this.problem ? failedView(this.problem, () => this.load()) : loadingView()}`;
+      ${this.usage ? this.usageView(this.usage) : this.problem ? failed() : loadingView()}`;
   }
 
-  /** @param {Usage} usage */
+  /** @param {Report} usage */
   usageView(usage) {
-    const { plan, limits } = usage;
-    // Limits are those of a month.
-    const month = this.time === 'u_month' ? limits : null;
+    const { plan, limits, label, offset, tenants, databases } = usage;
+    // Limits are those of a month, and of all databases.
+    const month = this.time === 'u_month' && !label ? limits : null;
+    /** The API pages both lists by one offset. @param {Used[]} rows @param {number} total */
+    const pages = (rows, total) => pagesView({ offset, shown: rows.length, total }, SHOWN, (wanted) => this.look({ offset: wanted }));
     /** @param {string} name @param {string} value @param {number} used @param {number} [limit] @param {string} [of] */
     const figure = (name, value, used, limit, of) =>
       html`<div>
@@ -118,17 +141,16 @@ export class UsagePage {
         </dl>
         <p class="hint">${t('u_cu_hint')} ${plan ? t('u_plan', { plan: hasText(`plan_${plan}`) ? t(`plan_${plan}`) : plan }) : nothing}</p>
       </section>
-      ${usage.databases.length === 0
-        ? emptyView(t('u_nothing'), t('u_nothing_hint'))
+      ${usage.total === 0 && databases.length === 0
+        ? emptyView(t('u_nothing'), t(label ? 'u_no_labelled' : 'u_nothing_hint'))
         : html`<section class="card">
               <h2>${t('u_cu_hours')}</h2>
               ${barsView(usage, (one) => one.cu_hours, hours)}
               <h2>${t('u_egress')}</h2>
               ${barsView(usage, (one) => one.egress_bytes, bytes)}
             </section>
-            ${usage.tenants.length > 1 ? listView(t('tenants'), usage.tenants) : nothing}
-            ${listView(t('databases'), usage.databases)}
-            ${usage.total > usage.databases.length ? html`<p class="hint">${t('u_more', { shown: usage.databases.length, total: usage.total })}</p>` : nothing}`}`;
+            ${usage.total_tenants > 1 && tenants.length > 0 ? html`${listView(t('tenants'), tenants)} ${pages(tenants, usage.total_tenants)}` : nothing}
+            ${listView(t('databases'), databases)} ${pages(databases, usage.total)}`}`;
   }
 }
 
@@ -183,7 +205,7 @@ function listView(title, rows) {
           ({ tenant, name, deleted_at: deleted }) => `${tenant}/${name}/${deleted}`,
           (row) =>
             html`<tr>
-              <td class="name">${nameView(row)}</td>
+              <td class="name">${nameView(row)} ${labelsView(row)}</td>
               <td>${hours(row.cu_hours)}</td>
               <td>${size(row.storage_bytes)} ${row.history_bytes ? html`<small>${t('u_history', { size: size(row.history_bytes) })}</small>` : nothing}</td>
               <td>${size(row.egress_bytes)}</td>

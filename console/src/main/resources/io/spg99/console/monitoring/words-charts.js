@@ -62,7 +62,7 @@ const CHART_WORDS = {
     u_nothing_hint: 'Usage counts the time awake, the stored data, and the data sent to clients.',
     u_largest: 'highest: {value}',
     u_history: 'including {size} of history',
-    u_more: 'Showing the {shown} of {total} with the highest usage.',
+    u_no_labelled: 'No database with these labels has usage in this period.',
   },
   ru: {
     m_range: 'Период',
@@ -123,7 +123,7 @@ const CHART_WORDS = {
     u_nothing_hint: 'Считаются только время работы, хранимые данные и отправленное клиентам.',
     u_largest: 'наибольшее: {value}',
     u_history: 'из них история: {size}',
-    u_more: 'Показаны {shown} из {total} с наибольшим расходом.',
+    u_no_labelled: 'У баз с этими метками нет расхода за этот период.',
   },
 };
 

@@ -12,16 +12,18 @@ import { t } from './words.js';
  * @param {string} parts.hint
  * @param {string} parts.name
  * @param {string} [parts.action] text of the button
- * @param {() => Promise<void>} parts.work
+ * @param {unknown} [parts.more] is shown below the field
+ * @param {(form: FormData) => Promise<void>} parts.work
  */
-export function askByName({ title, hint, name, action = t('delete'), work }) {
+export function askByName({ title, hint, name, action = t('delete'), more, work }) {
   ask({
     title,
     action,
     dangerous: true,
     view: () => html`<p>${hint}</p>
-      <label>${t('name')}<input name="sure" autofocus autocomplete="off" spellcheck="false" pattern=${literally(name)} required /></label>`,
-    work: async () => work(),
+      <label>${t('name')}<input name="sure" autofocus autocomplete="off" spellcheck="false" pattern=${literally(name)} required /></label>
+      ${more}`,
+    work,
   });
 }
 

@@ -47,16 +47,24 @@ export class PagedList {
       return this.problem ? failedView(this.problem, () => this.load()) : loadingView();
     }
     const { items, total, offset } = this.page;
-    const end = offset + items.length;
-    return html`${itemsView(items)}
-    ${
-      total > items.length
-        ? html`<footer class="pages">
-            <span>${t('range', { from: offset + 1, to: end, total })}</span>
-            <button class="quiet small" aria-label=${t('previous')} ?disabled=${offset === 0} @click=${() => this.load(offset - SHOWN)}>←</button>
-            <button class="quiet small" aria-label=${t('next')} ?disabled=${end >= total} @click=${() => this.load(offset + SHOWN)}>→</button>
-          </footer>`
-        : nothing
-    }`;
+    return html`${itemsView(items)} ${pagesView({ offset, shown: items.length, total }, SHOWN, (wanted) => this.load(wanted))}`;
   }
+}
+
+/**
+ * Says which part of a list is shown, and turns its pages. A whole list needs neither.
+ *
+ * @param {{offset: number, shown: number, total: number}} page
+ * @param {number} limit the rows of a full page
+ * @param {(offset: number) => void} turn
+ */
+export function pagesView({ offset, shown, total }, limit, turn) {
+  const end = offset + shown;
+  return total > shown
+    ? html`<footer class="pages">
+        <span>${t('range', { from: Math.min(offset + 1, end), to: end, total })}</span>
+        <button class="quiet small" aria-label=${t('previous')} ?disabled=${offset === 0} @click=${() => turn(Math.max(0, offset - limit))}>←</button>
+        <button class="quiet small" aria-label=${t('next')} ?disabled=${end >= total} @click=${() => turn(offset + limit)}>→</button>
+      </footer>`
+    : nothing;
 }

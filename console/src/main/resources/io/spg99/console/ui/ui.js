@@ -4,7 +4,7 @@ import { html, nothing, render } from 'lit-html';
 import { repeat } from 'lit-html/directives/repeat.js';
 import { ApiError } from '../api/api.js';
 import { isLost } from '../api/contact.js';
-import { ago, moment } from './format.js';
+import { ago, moment, size } from './format.js';
 import { isPreview } from '../api/lineage.js';
 import { hasText, t } from './words.js';
 
@@ -221,6 +221,36 @@ export function branchTagsView(database) {
   const expiry = database.expires_at;
   return html`${isPreview(database) ? html`<small class="tag temporary">${t('preview')}</small>` : nothing}
   ${expiry ? html`<small class="tag" title=${moment(expiry)}>${t('expires_in', { when: ago(expiry) })}</small>` : nothing}`;
+}
+
+/** @param {import('../api/types.js').Database} database */
+export function dataSizeView({ database_bytes: bytes, max_storage_bytes: limit }) {
+  return bytes ? html`<small class="line">${t(limit ? 'data_of' : 'data_is', { size: size(bytes), limit: size(limit) })}</small>` : nothing;
+}
+
+/** @param {import('../api/types.js').Database} database */
+export function changedView({ changed_at: time }) {
+  return time ? html`<small class="line" title=${moment(time)}>${t('changed_when', { when: ago(time) })}</small>` : nothing;
+}
+
+/** @param {{labels?: Record<string, string>}} database */
+export function labelsView({ labels = {} }) {
+  return html`<div class="labels">${Object.entries(labels).map((pair) => html`<small class="tag">${pair.join('=')}</small>`)}</div>`;
+}
+
+/** @param {string} label @param {unknown} problem of the request that had it */
+export function isBadLabel(label, problem) {
+  return !!label && problem instanceof ApiError && problem.status === 400;
+}
+
+/** It waits for Enter, because half a label is invalid. @param {string} label @param {unknown} problem @param {(label: string) => void} look */
+export function labelFilterView(label, problem, look) {
+  const onChange = (/** @type {Event} */ event) => look(valueOf(event).trim());
+  return html`<label class="search">
+      <span class="unseen">${t('labels')}</span>
+      <input name="label" placeholder=${t('label_filter')} .value=${label} autocomplete="off" spellcheck="false" @change=${onChange} />
+    </label>
+    ${isBadLabel(label, problem) ? html`<p class="problem" role="alert">${why(problem)}</p>` : nothing}`;
 }
 
 /** Indents a row of a tree. Deeper rows would leave no room for their names. @param {number} depth */

@@ -48,6 +48,7 @@ class EveryConsolePageIT {
             new Page("#/databases?search=console_shop", "Databases", ".databases .nested"),
             new Page("#/deleted", "Recently deleted", ".list, .empty"),
             new Page("#/databases?search=console_shop&sort=-cpu_used", "Databases", "th[aria-sort=descending]"),
+            new Page("#/erasure/demo/console_shop", "Erasure", ".erasure"),
             new Page("#/tenants", "Tenants", ".list"),
             new Page("#/keys", "API keys", ".list"),
             new Page("#/usage", "Usage", ".figures"),
@@ -156,7 +157,7 @@ class EveryConsolePageIT {
                   const answer = await ask(address, options);
                   if (!String(address).includes('/usage')) return answer;
                   const usage = await answer.json();
-                  usage.databases.push({tenant: 'demo', name: 'w'.repeat(63), cu_hours: 1234, storage_bytes: 5e9, history_bytes: 1e9, egress_bytes: 1e9});
+                  usage.databases.push({tenant: 'demo', name: 'w'.repeat(63), cu_hours: 1234, storage_bytes: 5e9, history_bytes: 1e9, egress_bytes: 1e9, labels: {['w'.repeat(63)]: 'w'.repeat(63)}});
                   return Response.json(usage);
                 }""");
         open("#/usage");

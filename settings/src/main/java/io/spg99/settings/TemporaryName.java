@@ -13,6 +13,9 @@ public final class TemporaryName {
 
     private static final Pattern NAME = Pattern.compile("(.+)" + SUFFIX);
 
+    /** People end names with a date, as in {@code shop_export_20270109}, and such a branch is not temporary. */
+    private static final Pattern DATED = Pattern.compile(".*_\\d{8}");
+
     /** Leaves room for the suffix in a name of 63 characters. */
     private static final int PREFIX_LENGTH = 40;
 
@@ -24,7 +27,7 @@ public final class TemporaryName {
         if (!matches(name)) {
             throw new IllegalArgumentException("unknown purpose of a temporary branch: purpose=" + purpose);
         }
-        return name;
+        return DATED.matcher(name).matches() ? of(parent, purpose, random | 0xe0000000) : name;
     }
 
     public static boolean matches(String name) {
@@ -34,7 +37,9 @@ public final class TemporaryName {
     /** Returns true if {@link #of} can return this name for that parent. */
     public static boolean matches(String name, String parent) {
         var parts = NAME.matcher(name);
-        return parts.matches() && parts.group(1).equals(prefix(parent));
+        return parts.matches()
+                && parts.group(1).equals(prefix(parent))
+                && !DATED.matcher(name).matches();
     }
 
     private static String prefix(String parent) {

@@ -39,6 +39,7 @@ import io.spg99.lifecycle.view.DatabaseView;
 import io.spg99.postgres.wal.Lsn;
 import io.spg99.postgres.wal.WalHistory;
 import io.spg99.settings.DatabaseSetting;
+import io.spg99.settings.TemporaryName;
 import io.spg99.storage.pageserver.PageserverCommand;
 import io.spg99.testrules.Slow;
 import java.time.Duration;
@@ -316,7 +317,8 @@ class DeletionsTest {
         "db1_migration_0123abcd, 0, true, true",
         "app_export_0123abcd, 60, true, false",
         "app_export_0123abcd, 0, false, false",
-        "orders_table_20270109, 0, true, false",
+        "orders_table_0123abcd, 0, true, false",
+        "app_export_20270109, 0, true, false",
         "preview, 0, true, false"
     })
     void givenABranch_thenOnlyATemporaryCopyIsNotKept_alsoIfAnEarlierReleaseHasHiddenIt(
@@ -339,6 +341,11 @@ class DeletionsTest {
         assertEquals(
                 Optional.of(Samples.AT.plus(kept)),
                 new HistoryPlan(hidden, Measures.NONE).deletionDueAt(DeletionTime.BY_DATE));
+    }
+
+    @Test
+    void givenARandomNumberThatLooksLikeADate_thenItsBranchIsTemporaryAllTheSame() {
+        assertTrue(TemporaryName.matches(TemporaryName.of("app", "export", 0x20270109), "app"));
     }
 
     @Test

@@ -1,6 +1,8 @@
 package io.spg99.client.command.database;
 
+import io.spg99.client.api.Api;
 import io.spg99.client.api.DatabaseName;
+import io.spg99.client.api.Refusals;
 import io.spg99.client.command.Call;
 import io.spg99.client.command.Watch;
 import io.spg99.client.command.transfer.FollowCommands;
@@ -9,6 +11,7 @@ import io.spg99.client.io.Cells;
 import io.spg99.client.io.Failure;
 import io.spg99.client.io.Json;
 import io.spg99.settings.Plural;
+import java.net.HttpURLConnection;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -42,9 +45,7 @@ final class ErasureCommand {
 
     static void run(Call call) {
         DatabaseName name = call.database();
-        Optional<Json> found = call.has("--if-exists")
-                ? call.api().find(name.path() + PATH)
-                : Optional.of(call.api().get(name.path() + PATH));
+        Optional<Json> found = find(call, name.path() + PATH);
         if (found.isEmpty()) {
             call.say("There is no database %s, so nothing was purged.".formatted(name));
             return;
@@ -61,6 +62,23 @@ final class ErasureCommand {
             receipt = begin(call, path, receipt);
         }
         print(call, Watch.wanted(call) ? await(call, path + PATH, receipt) : receipt);
+    }
+
+    /** A node of an earlier release answers 404 although it has the database, and does not say what is missing. */
+    private static Optional<Json> find(Call call, String path) {
+        Api.Answer answer = call.api().send("GET", path, "");
+        if (answer.good()) {
+            return Optional.of(Json.parse(answer.text()));
+        }
+        boolean notFound = answer.status() == HttpURLConnection.HTTP_NOT_FOUND;
+        if (notFound && Refusals.missing(answer).isEmpty()) {
+            throw Failure.failed("nothing was purged, because %s does not know erasures: upgrade it to 0.7.0 or later"
+                    .formatted(call.serverUrl()));
+        }
+        if (notFound && call.has("--if-exists")) {
+            return Optional.empty();
+        }
+        throw call.api().failure(path, answer);
     }
 
     private static Json begin(Call call, String path, Json plan) {

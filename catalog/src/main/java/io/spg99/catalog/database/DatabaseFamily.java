@@ -10,7 +10,7 @@ import java.util.Optional;
  *
  * @param members the database first, and each branch after its parent
  * @param parent its nearest ancestor that is not purged
- * @param reset the other databases that were reset from a member
+ * @param reset the other databases that were reset from a member, and their later copies
  * @param sameName the other deleted databases of its name
  */
 public record DatabaseFamily(

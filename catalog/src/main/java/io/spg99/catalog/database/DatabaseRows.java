@@ -150,6 +150,12 @@ public final class DatabaseRows {
                     ApiJson.write(spec),
                     Lifecycle.CREATING.word(),
                     clock.instant());
+            if (spec.from().isPresent()) {
+                ErasureRows.inheritResets(
+                        connection,
+                        spec.databaseId(),
+                        spec.from().get().source().databaseId());
+            }
             if (!allowedAddresses.isEmpty()) {
                 AllowedAddressRows.write(connection, spec.databaseId(), allowedAddresses);
             }

@@ -113,7 +113,7 @@ public final class ErasureRows {
         List<String> ids = query(connection, descend, TEXT, rootId, DatabaseFamily.MOST + 1);
         if (ids.size() > DatabaseFamily.MOST) {
             throw new CatalogConflict("the database has " + DatabaseFamily.MOST + " or more branches, which is too many"
-                    + " for one erasure: erase its branches one by one, or purge the whole tenant");
+                    + " for one erasure: erase its branches one by one and then purge it, or purge the whole tenant");
         }
         Map<String, Member> members = members(connection, ids);
         if (!members.containsKey(rootId)) {
@@ -198,7 +198,15 @@ public final class ErasureRows {
                     database.spec().tenantId());
             requireNotErased(connection, sourceId);
             update(connection, record, sourceId, database.id());
+            inheritResets(connection, database.id(), sourceId);
         });
+    }
+
+    /** A copy also gets what resets have brought into its source. It needs its own records, which outlive the source. */
+    static void inheritResets(Connection connection, String databaseId, String sourceId) throws SQLException {
+        update(connection, """
+                INSERT INTO catalog.reset_source SELECT r.source_id, d.id FROM catalog.reset_source r, catalog.database d
+                WHERE r.database_id = ? AND d.id = ? FOR KEY SHARE OF d ON CONFLICT DO NOTHING""", sourceId, databaseId);
     }
 
     /** The caller has locked the tenant. */

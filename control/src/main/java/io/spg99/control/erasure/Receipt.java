@@ -127,7 +127,7 @@ record Receipt(
                 byId,
                 family.reset(),
                 "reset",
-                "It was reset from one of these databases, so it and its later branches can have their data.");
+                "It was reset from one of these databases, or copied from one that was, so it can have their data.");
         left.users()
                 .forEach(
                         user -> byId.putIfAbsent(

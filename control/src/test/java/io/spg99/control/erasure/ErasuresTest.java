@@ -134,6 +134,28 @@ class ErasuresTest {
     }
 
     @Test
+    void theReceiptNamesTheCopiesOfADatabaseThatWasReset_alsoAfterItsPurge() {
+        String staging = branch("staging", "template");
+        branch("earlier", "staging");
+        branch("demo", "template");
+        send(202, "POST", "/staging/restore", "{'from':{'database':'leaver'}}");
+        branch("later", "staging");
+        send(202, "POST", "/demo/restore", "{'from':{'database':'later'}}");
+        purge(staging);
+
+        assertEquals(
+                List.of("demo reset", "later reset", "template parent"),
+                shown(receipt("leaver").path("shared"), "reason"));
+    }
+
+    @Test
+    void aMissingDatabaseDiffersFromAMissingRoute() {
+        for (String path : List.of(dbs + "/nobody", "/v2/tenants/nobody/dbs/leaver")) {
+            assertTrue(API.get(path + "/erasure").json().path("details").has("missing"), path);
+        }
+    }
+
+    @Test
     void aWrongNumberAProtectedBranchAndALesserKeyChangeNothing() {
         String support = branch("support", "leaver");
         String erasure = "/leaver/erasure";

@@ -46,7 +46,8 @@ public final class KeyRights {
     private static void requireAccount(ApiKey key) {
         if (key.scope() == KeyScope.TENANT) {
             throw ApiError.forbidden(
-                    "this API key is limited to one tenant: use one with scope account",
+                    "this API key is limited to one tenant: use one with scope account, or with scope global to erase"
+                            + " a database or to manage the platform",
                     Map.of("scope", key.scope().word()));
         }
     }

@@ -170,6 +170,13 @@ class ErasuresTest {
         TestApi lesser = API.with(API.post("/v2/keys", key).text("secret"));
         assertEquals(403, lesser.get(dbs + erasure).status());
         assertEquals(403, lesser.post(dbs + erasure, "{\"count\":2}").status());
+        String own = "{'name':'own','tenant':'%s','permissions':['can_delete']}"
+                .formatted(tenant)
+                .replace('\'', '"');
+        TestApi.Answer refusal =
+                API.with(API.post("/v2/keys", own).text("secret")).get(dbs + erasure);
+        assertEquals(403, refusal.status());
+        assertTrue(refusal.body().contains("scope global"), refusal.body());
 
         assertEquals("planned", receipt("leaver").path("state").asText());
         assertEquals(List.of("stopped", "stopped"), List.of(state(customer), state(support)));

@@ -166,7 +166,7 @@ public final class Watch {
     }
 
     private static String delay(Json object) {
-        Json reason = object.get("scale_failure_reason");
+        Json reason = object.get(object.has("waiting_for") ? "waiting_for" : "scale_failure_reason");
         return reason.isNull() ? "" : " (" + reason.text() + ")";
     }
 

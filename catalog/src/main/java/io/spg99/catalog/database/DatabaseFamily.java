@@ -8,7 +8,7 @@ import java.util.Optional;
 /**
  * A database with all that descend from it, and the other databases that can have some of its data.
  *
- * @param members the database first, and each branch after its parent
+ * @param members the database first, and each branch after its parent; of very many earlier purges, only the latest
  * @param parent its nearest ancestor that is not purged
  * @param reset the other databases that were reset from a member, and their later copies
  * @param sameName the other deleted databases of its name
@@ -16,7 +16,7 @@ import java.util.Optional;
 public record DatabaseFamily(
         List<Member> members, Optional<DatabaseRow> parent, List<DatabaseRow> reset, List<DatabaseRow> sameName) {
 
-    /** The most members. A larger family is that of a template, whose branches are customers. */
+    /** The most members that are not purged. A larger family is that of a template, whose branches are customers. */
     public static final int MOST = 1000;
 
     /**

@@ -11,6 +11,7 @@ import static io.spg99.catalog.sql.Queries.update;
 import io.spg99.catalog.database.DatabaseFamily.Member;
 import io.spg99.catalog.sql.CatalogConflict;
 import io.spg99.catalog.sql.CatalogSql;
+import io.spg99.catalog.sql.ClockRow;
 import io.spg99.catalog.tenant.TenantRows;
 import io.spg99.postgres.wal.TimelineId;
 import java.sql.Connection;
@@ -18,6 +19,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Timestamp;
 import java.time.Clock;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -45,6 +47,25 @@ public final class ErasureRows {
     private static final String CHILDREN = """
             SELECT id FROM catalog.database WHERE spec #>> '{from,source,databaseId}' = known.id
             UNION ALL SELECT id FROM catalog.purged_database WHERE parent_id = known.id""";
+
+    /** Whether another database has or had the data of {@code known}. */
+    private static final String LINKS =
+            "EXISTS (" + CHILDREN + " UNION ALL SELECT source_id FROM catalog.reset_source WHERE source_id = known.id)";
+
+    private static final String FAMILY = "WITH RECURSIVE family (id) AS (SELECT ?::text UNION SELECT child.id"
+            + " FROM family known, LATERAL (" + CHILDREN + ") child) ";
+
+    /** Earlier purges have no limit, so only the latest ones fill the room that the erasure's own databases leave. */
+    private static final String LISTED = FAMILY + """
+            SELECT id FROM (
+                SELECT id, n FROM (SELECT id, row_number() OVER () AS n FROM family) found
+                LEFT JOIN catalog.purged_database p USING (id)
+                ORDER BY (p.purged_at IS NULL OR ? IN (id, p.erasure_id)) IS TRUE DESC, p.purged_at DESC, id
+                LIMIT ?) listed
+            ORDER BY n""";
+
+    /** An erasure soon after a purge still checks the bucket for that database's objects. */
+    private static final Duration UNLINKED_PURGES_KEPT = Duration.ofDays(90);
 
     /** A purge by name has the same order, and also leaves out a database that only its ID purges. */
     private static final String NAMED = """
@@ -108,13 +129,14 @@ public final class ErasureRows {
     }
 
     private static Optional<DatabaseFamily> family(Connection connection, String rootId) throws SQLException {
-        String descend = "WITH RECURSIVE family (id) AS (SELECT ?::text UNION SELECT child.id FROM family known,"
-                + " LATERAL (" + CHILDREN + ") child) SELECT id FROM family LIMIT ?";
-        List<String> ids = query(connection, descend, TEXT, rootId, DatabaseFamily.MOST + 1);
-        if (ids.size() > DatabaseFamily.MOST) {
+        // The subquery lets the limit end the descent from a template.
+        String unpurged = FAMILY + "SELECT id FROM family"
+                + " WHERE (SELECT purged_at FROM catalog.purged_database p WHERE p.id = family.id) IS NULL OFFSET ? LIMIT 1";
+        if (exists(connection, unpurged, rootId, DatabaseFamily.MOST)) {
             throw new CatalogConflict("the database has " + DatabaseFamily.MOST + " or more branches, which is too many"
                     + " for one erasure: erase its branches one by one and then purge it, or purge the whole tenant");
         }
+        List<String> ids = query(connection, LISTED, TEXT, rootId, rootId, 2 * DatabaseFamily.MOST);
         Map<String, Member> members = members(connection, ids);
         if (!members.containsKey(rootId)) {
             return Optional.empty();
@@ -124,8 +146,9 @@ public final class ErasureRows {
                 parent(connection, Objects.requireNonNull(members.get(rootId))),
                 others(
                         connection,
-                        "IN (SELECT database_id FROM catalog.reset_source WHERE source_id = ANY (?))",
-                        ids,
+                        "IN (SELECT database_id FROM catalog.reset_source WHERE source_id = ANY (ARRAY(" + FAMILY
+                                + "TABLE family)))",
+                        rootId,
                         ids),
                 sameName(connection, Objects.requireNonNull(members.get(rootId)), ids)));
     }
@@ -224,9 +247,7 @@ public final class ErasureRows {
     /** Records a purge if an erasure has asked for it, or if it would hide from where another database descends. */
     static void beforeRemoval(Connection connection, String databaseId, List<TimelineId> timelines, Instant now)
             throws SQLException {
-        String needed = "SELECT FROM (VALUES (?::text)) known (id) WHERE EXISTS (" + CHILDREN
-                + " UNION ALL SELECT source_id FROM catalog.reset_source WHERE source_id = known.id)";
-        if (exists(connection, needed, databaseId)) {
+        if (exists(connection, "SELECT FROM (VALUES (?::text)) known (id) WHERE " + LINKS, databaseId)) {
             update(
                     connection,
                     "INSERT INTO catalog.purged_database SELECT " + FACTS
@@ -237,6 +258,17 @@ public final class ErasureRows {
                 UPDATE catalog.purged_database
                 SET purged_at = ?, timelines = ARRAY(SELECT DISTINCT unnest(timelines || ?::text[]) ORDER BY 1)
                 WHERE id = ? AND purged_at IS NULL""", now, timelines.stream().map(TimelineId::value).toList(), databaseId);
+    }
+
+    /** Deletes the old records of plain purges that link nothing any more. Those of erasures are receipts, and stay. */
+    CompletionStage<Done> sweep() {
+        String delete = "DELETE FROM catalog.purged_database WHERE id = ANY (ARRAY("
+                + "SELECT id FROM catalog.purged_database known WHERE erasure_id IS NULL AND purged_at < ? AND NOT "
+                + LINKS + " LIMIT ? FOR UPDATE SKIP LOCKED))";
+        return sql.change(connection -> {
+            Instant oldest = ClockRow.at(connection, clock.instant()).ago(UNLINKED_PURGES_KEPT);
+            update(connection, delete, oldest, DatabaseFamily.MOST);
+        });
     }
 
     /** Returns the IDs of databases that an erasure has not purged yet, at most as many as one erasure has. */

@@ -117,10 +117,15 @@ public final class Reconciler {
     }
 
     private CompletionStage<Done> sweep() {
-        return logins.sweep().thenCompose(swept -> keys.sweep()).exceptionally(failure -> {
-            LOG.warn("cannot delete expired logins and keys, will retry: reason={}", failure.getMessage());
-            return Done.getInstance();
-        });
+        return logins.sweep()
+                .thenCompose(swept -> keys.sweep())
+                .thenCompose(swept -> rows.erasures().sweep())
+                .exceptionally(failure -> {
+                    LOG.warn(
+                            "cannot delete expired logins, keys and records of purges, will retry: reason={}",
+                            failure.getMessage());
+                    return Done.getInstance();
+                });
     }
 
     private CompletionStage<Void> startSubscribers(String afterId) {

@@ -151,7 +151,10 @@ public final class DeletionCommands {
         }
     }
 
-    /** The session that has cleaned the source of such an import may still count as a client. */
+    /**
+     * The session that has cleaned the source of such an import may still count as a client. An unfinished import has
+     * no branches, so forcing its erasure ends the clients of no other database.
+     */
     static boolean isFollowing(Json database) {
         return database.get(ImportApi.FIELD).text("status").equals("following");
     }

@@ -86,6 +86,9 @@ final class GrantChanges {
         }
         String tenant = terms.text("tenant");
         String name = terms.isNull("database") ? tenant : tenant + "/" + terms.text("database");
+        PlannedRenames.newName(others, tenant, terms.text("database")).ifPresent(later -> {
+            throw Failure.failed("the file renames '%s': write %s".formatted(name, later));
+        });
         if (others.stream()
                 .anyMatch(change -> change.deletes() && List.of(tenant, name).contains(change.name()))) {
             throw Failure.failed("--prune would delete its %s: name that in the file".formatted(name));

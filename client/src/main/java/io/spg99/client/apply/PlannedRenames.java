@@ -9,12 +9,15 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 
 /** Plans the renames that the field {@code renamed_from} asks for. */
 final class PlannedRenames {
 
     static final String FIELD = "renamed_from";
+
+    private static final String FROM = "from ";
 
     private PlannedRenames() {}
 
@@ -42,7 +45,7 @@ final class PlannedRenames {
                     changes.add(new PlannedChange(
                             Kind.RENAME_DATABASE,
                             name,
-                            "from " + former,
+                            FROM + former,
                             DatabaseName.pathById(found) + "/rename",
                             Json.object().with("name", database.name())));
                 }
@@ -55,6 +58,16 @@ final class PlannedRenames {
             }
         }
         return changes;
+    }
+
+    /** Returns the {@code TENANT/DB} that one of the changes gives to a database. */
+    static Optional<String> newName(List<PlannedChange> changes, String tenant, String database) {
+        return changes.stream()
+                .filter(change -> change.kind() == Kind.RENAME_DATABASE
+                        && change.details().equals(FROM + database))
+                .map(PlannedChange::name)
+                .filter(name -> name.startsWith(tenant + "/"))
+                .findAny();
     }
 
     /** A mistyped name must not give a customer an empty database, and let --prune delete the real one. */

@@ -133,6 +133,19 @@ class ApplyTest {
     }
 
     @Test
+    void aGrantMustHaveTheNewNameOfARenamedDatabase() {
+        platform.answers.put("/v2/grants", FakeApiServer.good(200, Json.parse("{\"items\": []}")));
+        platform.answers.put("/v2/providers", FakeApiServer.good(200, Json.parse("{\"items\": [{\"name\": \"ci\"}]}")));
+        String file = """
+                tenants: {acme: {databases: {store: {renamed_from: shop}}}}
+                grants: {previews: {provider: ci, claims: {sub: shop}, branches_of: acme/%s}}""";
+
+        assertContains(
+                apply(file.formatted("shop"), "--dry-run").err(), "the file renames 'acme/shop': write acme/store");
+        assertContains(apply(file.formatted("store"), "--dry-run").out(), "previews");
+    }
+
+    @Test
     void pruningLeavesBranches() {
         platform.add("acme", "preview");
         platform.find("acme", "preview").orElseThrow().with("parent", "shop");

@@ -3,6 +3,7 @@ package io.spg99.client.each;
 import io.spg99.client.command.Call;
 import io.spg99.client.command.Command;
 import io.spg99.client.command.Watch;
+import io.spg99.client.database.DatabasePattern;
 import io.spg99.client.io.Failure;
 import io.spg99.client.option.LabelSelector;
 import java.io.IOException;
@@ -33,17 +34,17 @@ public final class EachCommand {
     private EachCommand() {}
 
     public static Command command() {
-        Command command = Command.of(
+        Command selecting = Command.of(
                         "each",
                         "[PATTERN] " + Command.PROGRAM,
                         "Run a program, a query, a schema diff or an upgrade on many databases.",
                         EachCommand::run)
                 .option("--from FILE", "Take the databases from a file with one TENANT/DB on each line (-: stdin).")
                 .option(LabelSelector.FORM, "Take only the databases with this label. If repeated, all must match.")
-                .option(EachFilter.CHANGED_SINCE + " TIME", "Take only the databases that may have changed since then.")
-                .option("--include-expiring", "Take the pattern's databases that expire, such as trials.")
-                .option("--skip-expiring", "Leave out the pattern's databases that expire, such as previews.")
-                .option("--skip-imports", "Leave out the pattern's databases whose import is unfinished.")
+                .option(
+                        EachFilter.CHANGED_SINCE + " TIME",
+                        "Take only the databases that may have changed since then.");
+        Command command = DatabasePattern.addOptions(selecting)
                 .option("--sql QUERY", "Run this read-only query, and print the rows of all databases.")
                 .option(
                         EachDiff.OPTION + " TEMPLATE",
@@ -119,12 +120,7 @@ public final class EachCommand {
         requireIf(call, "--keep-failed", EachOptions.rehearses(call), "--rehearse");
         requireIf(call, "--check", EachOptions.number(call, "--canary", 0, 0) > 0, "--canary");
         requireIf(call, "--retry", call.has("--state"), "--state");
-        for (String option : List.of("--include-expiring", "--skip-expiring", "--skip-imports")) {
-            requireIf(call, option, !call.has("--from"), "a pattern");
-        }
-        if (call.has("--include-expiring") && call.has("--skip-expiring")) {
-            throw Failure.wrongCall("give either --include-expiring or --skip-expiring");
-        }
+        DatabasePattern.checkOptions(call, !call.has("--from"));
         requireIf(call, "--allow-unconnected", !call.program().isEmpty(), "a program");
         if (EachOptions.runTimeout(call).isPresent() && call.has("--upgrade-to") && !call.has("--check")) {
             throw Failure.wrongCall("--run-timeout does not limit an upgrade: use --max-pause or --timeout");

@@ -47,7 +47,9 @@ final class EachQuery {
         if (call.has("--dry-run")) {
             EachReport.printPlan(call, databases);
         } else {
-            new EachQuery(call, databases).run();
+            if (!databases.isEmpty()) {
+                new EachQuery(call, databases).run();
+            }
             filter.sayNextTime(false);
         }
     }

@@ -2,6 +2,7 @@ package io.spg99.client.each;
 
 import io.spg99.client.api.DatabaseName;
 import io.spg99.client.command.Call;
+import io.spg99.client.database.DatabasePattern.Skip;
 import io.spg99.client.each.EachResult.Status;
 import io.spg99.client.each.EachSelection.Selected;
 import io.spg99.client.io.Failure;
@@ -171,7 +172,7 @@ final class EachRollout {
     }
 
     /** An undecided database was created after the first listing, so the command can only fail for it. */
-    private EachResult leftOut(Selected database, EachSelection.Skip reason) {
+    private EachResult leftOut(Selected database, Skip reason) {
         return (reason.isUndecided(call)
                         ? EachResult.failed(database, reason.refusal())
                         : EachResult.of(database, Status.SKIPPED))

@@ -8,6 +8,7 @@ import io.spg99.client.api.Api;
 import io.spg99.client.api.DatabaseName;
 import io.spg99.client.command.Call;
 import io.spg99.client.database.DatabasePattern;
+import io.spg99.client.database.DatabasePattern.Skip;
 import io.spg99.client.io.Cells;
 import io.spg99.client.io.Failure;
 import io.spg99.client.io.Json;
@@ -26,6 +27,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -75,35 +77,6 @@ final class EachSelection {
         }
     }
 
-    /** Databases that a pattern leaves out. */
-    enum Skip {
-        MAINTENANCE("the maintenance databases", "", ""),
-        EXPIRING(
-                "the databases that expire",
-                "--skip-expiring",
-                "add --include-expiring if they are customers, or --skip-expiring if they are only copies"),
-        IMPORTS("the unfinished imports", "--skip-imports", "finish or delete them, or add --skip-imports");
-
-        final String words;
-        private final String option;
-        private final String advice;
-
-        Skip(String words, String option, String advice) {
-            this.words = words;
-            this.option = option;
-            this.advice = advice;
-        }
-
-        /** Such a database may be a customer's, so no command succeeds without it unless the user has said so. */
-        boolean isUndecided(Call call) {
-            return !option.isEmpty() && !call.has(option);
-        }
-
-        String refusal() {
-            return "the pattern also matches %s: %s".formatted(words, advice);
-        }
-    }
-
     private final Call call;
 
     private final EachFilter filter;
@@ -128,20 +101,10 @@ final class EachSelection {
             return fromFile(call.required("--from"));
         }
         List<Selected> found = match(database -> true);
-        Map<Skip, List<String>> names = new TreeMap<>();
+        SortedMap<Skip, List<String>> names = new TreeMap<>();
         skipped.forEach((database, reason) -> names.computeIfAbsent(reason, any -> new ArrayList<>())
                 .add(database.name().toString()));
-        List<String> refusals = names.entrySet().stream()
-                .filter(group -> group.getKey().isUndecided(call))
-                .map(group -> "%s (%s): %s"
-                        .formatted(group.getKey().words, Cells.some(group.getValue()), group.getKey().advice))
-                .toList();
-        if (!refusals.isEmpty()) {
-            throw Failure.wrongCall(
-                    "nothing was run, because the pattern also matches " + String.join("; and ", refusals));
-        }
-        names.forEach(
-                (reason, some) -> call.say("The pattern skips %s: %s.".formatted(reason.words, Cells.some(some))));
+        DatabasePattern.reportSkipped(call, names, "nothing was run");
         if (found.isEmpty()) {
             // A mistyped pattern or label must not look like a quiet night.
             explainNone("'%s'".formatted(pattern()), () -> listing.hasAny(pattern(), matcher(pattern())));
@@ -211,7 +174,7 @@ final class EachSelection {
         Consumer<Json> take = database -> {
             Selected selected = Selected.of(database);
             if (matches.test(database) && wanted.test(selected)) {
-                whySkipped(database)
+                DatabasePattern.whySkipped(call, database)
                         .filter(any -> hasWildcard(pattern.database()))
                         .ifPresentOrElse(reason -> skipped.put(selected, reason), () -> found.add(selected));
             }
@@ -238,17 +201,6 @@ final class EachSelection {
     /** A label alone selects among the databases of all tenants. */
     private DatabaseName pattern() {
         return DatabasePattern.parse(call.optionalArgument(0).orElse("*/*"));
-    }
-
-    private Optional<Skip> whySkipped(Json database) {
-        if (DatabasePattern.isMaintenance(database)) {
-            return Optional.of(Skip.MAINTENANCE);
-        }
-        // A protected database does not expire, whatever its date says.
-        if (!database.isNull("expires_at") && !database.isTrue("protected") && !call.has("--include-expiring")) {
-            return Optional.of(Skip.EXPIRING);
-        }
-        return database.isNull("import") ? Optional.empty() : Optional.of(Skip.IMPORTS);
     }
 
     /** Keeps the order of the file, so its first lines are the canaries. */

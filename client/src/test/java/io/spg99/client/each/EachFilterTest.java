@@ -72,7 +72,9 @@ class EachFilterTest extends EachFixture {
         for (String task : List.of("--sql x", "--diff shop/a", "--upgrade-to 18", "--state v.jsonl -- false")) {
             for (String selector : List.of("shop/*", "*/late", "--from list.txt")) {
                 String[] words = ("each " + selector + SINCE + " " + task).split(" ", -1);
-                expect(0, shop.run(words), "has changed since 2026-01-01T00:00:00Z", NEXT_TIME);
+                String said = expect(0, shop.run(words), "has changed since 2026-01-01T00:00:00Z", NEXT_TIME)
+                        .err();
+                assertFalse(said.matches("(?s).*(Querying|Comparing|Running|Upgrading).*"), said);
             }
         }
 

@@ -4,7 +4,7 @@ import io.spg99.client.api.Api;
 import io.spg99.client.api.DatabaseName;
 import io.spg99.client.command.Call;
 import io.spg99.client.database.DatabasePattern;
-import io.spg99.client.io.Cells;
+import io.spg99.client.database.DatabasePattern.Skip;
 import io.spg99.client.io.Failure;
 import io.spg99.client.io.Json;
 import io.spg99.client.option.LabelOptions;
@@ -16,6 +16,9 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
@@ -36,7 +39,7 @@ record BulkPlan(List<Target> targets, int unchanged) {
         }
     }
 
-    /** @throws Failure if one of the databases cannot get the settings */
+    /** @throws Failure if one of the databases cannot get the settings, or the options do not say what to do with one */
     static BulkPlan of(Call call, LabelSelector where, Json settings) {
         DatabaseName pattern = DatabasePattern.parse(call.argument(0));
         boolean anyTenant = DatabasePattern.hasWildcard(pattern.tenant());
@@ -45,7 +48,7 @@ record BulkPlan(List<Target> targets, int unchanged) {
         Predicate<String> names = DatabasePattern.glob(pattern.database());
         Map<String, Json> wanted = withDefaults(call.api(), settings);
         List<Target> targets = new ArrayList<>();
-        List<String> maintenance = new ArrayList<>();
+        SortedMap<Skip, List<String>> skipped = new TreeMap<>();
         // Most databases have the same differences, and share one text.
         Map<String, String> texts = new HashMap<>();
         call.api().forEach(where.addTo(anyTenant ? "/v2/dbs?sort=created_at" : pattern.listPath()), database -> {
@@ -57,8 +60,9 @@ record BulkPlan(List<Target> targets, int unchanged) {
                     || (anyName && DatabasePattern.isTemporary(database))) {
                 return;
             }
-            if (anyName && DatabasePattern.isMaintenance(database)) {
-                maintenance.add(name.toString());
+            Optional<Skip> skip = anyName ? DatabasePattern.whySkipped(call, database) : Optional.empty();
+            if (skip.isPresent()) {
+                skipped.computeIfAbsent(skip.get(), _ -> new ArrayList<>()).add(name.toString());
                 return;
             }
             try {
@@ -68,9 +72,7 @@ record BulkPlan(List<Target> targets, int unchanged) {
                 throw e.about(name.toString()).with("nothing was changed");
             }
         });
-        if (!maintenance.isEmpty()) {
-            call.say("The pattern skips the maintenance databases: %s.".formatted(Cells.some(maintenance)));
-        }
+        DatabasePattern.reportSkipped(call, skipped, "nothing was changed");
         int selected = targets.size();
         targets.removeIf(target -> target.differences().isEmpty());
         return new BulkPlan(targets, selected - targets.size());

@@ -62,9 +62,9 @@ final class BulkSet {
     }
 
     static Command addTo(Command command) {
-        return command.option(
+        return DatabasePattern.addOptions(command.option(
                         WHERE + " " + Command.Option.PAIR,
-                        "Change only the databases with this label. TENANT/DB can have * and ?.")
+                        "Change only the databases with this label. TENANT/DB can have * and ?."))
                 .option(DRY_RUN, "Only print what would change in each database.");
     }
 
@@ -222,8 +222,10 @@ final class BulkSet {
             call.say("The skipped databases were deleted or got other labels while the command ran.");
         }
         if (firstFailure != null) {
-            throw firstFailure.with("%d failed%s; run the command again for these"
-                    .formatted(failed, untried > 0 ? ", so %d were not tried".formatted(untried) : ""));
+            // The same key would be refused again.
+            String advice = firstFailure.exitCode() == Failure.NOT_ALLOWED ? "" : "; run the command again for these";
+            throw firstFailure.with("%d failed%s%s"
+                    .formatted(failed, untried > 0 ? ", so %d were not tried".formatted(untried) : "", advice));
         }
     }
 }

@@ -11,6 +11,7 @@ import io.spg99.client.command.history.RepeatedBranch;
 import io.spg99.client.command.history.RestoreCommands;
 import io.spg99.client.command.operation.OperationCommands;
 import io.spg99.client.database.DatabaseListing;
+import io.spg99.client.database.DatabasePattern;
 import io.spg99.client.database.DatabaseSummary;
 import io.spg99.client.database.DatabaseTable;
 import io.spg99.client.database.DatabaseWaits;
@@ -209,6 +210,7 @@ public final class DatabaseCommands {
 
     private static void set(Call call) throws IOException {
         Json settings = SettingOptions.read(call);
+        DatabasePattern.checkOptions(call, DatabasePattern.hasWildcard(call.argument(0)));
         if (call.has("--postgres-build")) {
             if (BulkSet.isWanted(call)) {
                 throw Failure.wrongCall("--postgres-build moves one database, and --check is its dry run");

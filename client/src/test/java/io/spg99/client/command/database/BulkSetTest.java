@@ -110,6 +110,25 @@ class BulkSetTest {
     }
 
     @Test
+    void aWildcardReachesExpiringDatabasesOnlyIfAsked_andNoUnfinishedImport() {
+        database("bob").with("expires_at", "2099-01-01T00:00:00Z");
+        database("cy").with("import", Json.object().with("status", "following"));
+        String set = "db set acme/* --idle-timeout 1h --yes";
+
+        expect(Failure.WRONG_CALL, set, "nothing was changed, because the pattern also matches the databases that");
+        expect(Failure.WRONG_CALL, set + " --skip-expiring --dry-run", "imports (acme/cy): finish or delete them");
+        expect(Failure.WRONG_CALL, set + " --skip-expiring --include-expiring", "give either");
+        expect(Failure.WRONG_CALL, "db set acme/bob --idle-timeout 1h --skip-expiring", "needs a pattern");
+        expect(0, "db set acme/bob --idle-timeout 1h --dry-run", "acme/bob: idle_timeout");
+        assertEquals(List.of(), platform.changes);
+
+        expect(0, set + " --skip-imports --skip-expiring", "skips the databases that expire: acme/bob.");
+        expect(0, set + " --skip-imports --include-expiring", "skips the unfinished imports: acme/cy.");
+        assertEquals(
+                List.of("PATCH /v2/tenants/acme/dbs/id-ada", "PATCH /v2/tenants/acme/dbs/id-bob"), platform.changes);
+    }
+
+    @Test
     void oneFailureStopsNoOtherChange_andARepetitionChangesOnlyWhatIsLeft() {
         label("pro", "ada", "bob", "cy");
         answerChangesOf("ada", FakeApiServer.error(503, "Unavailable", "try again"));
@@ -133,7 +152,8 @@ class BulkSetTest {
         platform.add("acme", IntStream.range(0, 200).mapToObj(n -> "c" + n).toArray(String[]::new));
         answerChangesOf("", FakeApiServer.error(403, "Forbidden", "this API key lacks a permission"));
 
-        expect(Failure.NOT_ALLOWED, "db set acme/* --idle-timeout 1h --yes", "were not tried");
+        Outcome refused = expect(Failure.NOT_ALLOWED, "db set acme/* --idle-timeout 1h --yes", "were not tried");
+        assertFalse(refused.err().contains("run the command again"), refused::err);
         assertTrue(platform.changes.size() < 50, platform.changes::toString);
     }
 

@@ -16,6 +16,7 @@ import io.spg99.control.rule.DatabaseTargets;
 import io.spg99.control.rule.DatabaseUse;
 import io.spg99.control.rule.FoundDatabase;
 import io.spg99.control.rule.Refused;
+import io.spg99.control.rule.SizeRules;
 import io.spg99.lifecycle.database.Database;
 import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.database.Databases;

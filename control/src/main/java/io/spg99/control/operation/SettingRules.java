@@ -10,6 +10,7 @@ import io.spg99.catalog.secret.Secrets;
 import io.spg99.catalog.tenant.Tenant;
 import io.spg99.control.rule.CallerRights;
 import io.spg99.control.rule.Refused;
+import io.spg99.control.rule.SizeRules;
 import io.spg99.gateway.login.AddressRanges;
 import io.spg99.gateway.login.PoolMode;
 import io.spg99.lifecycle.model.DatabaseSpec;

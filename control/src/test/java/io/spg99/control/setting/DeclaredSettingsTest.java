@@ -11,7 +11,7 @@ import io.spg99.catalog.access.Permission;
 import io.spg99.control.console.ConsoleFiles;
 import io.spg99.control.database.DatabaseAnswers;
 import io.spg99.control.operation.SettingsTag;
-import io.spg99.control.operation.SizeRules;
+import io.spg99.control.rule.SizeRules;
 import io.spg99.gateway.login.PoolMode;
 import io.spg99.lifecycle.model.ApiJson;
 import io.spg99.lifecycle.model.IdleTimeout;

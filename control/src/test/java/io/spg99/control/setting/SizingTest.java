@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.control.http.JsonBody;
-import io.spg99.control.operation.SizeRules;
 import io.spg99.control.rule.Refused;
+import io.spg99.control.rule.SizeRules;
 import io.spg99.gateway.login.PoolMode;
 import io.spg99.lifecycle.model.ApiJson;
 import io.spg99.lifecycle.model.IdleTimeout;

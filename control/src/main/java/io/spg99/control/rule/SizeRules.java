@@ -1,11 +1,10 @@
-package io.spg99.control.operation;
+package io.spg99.control.rule;
 
 import static io.spg99.settings.DatabaseSetting.AUTOSCALE;
 import static io.spg99.settings.DatabaseSetting.MAX_PROFILE;
 import static io.spg99.settings.DatabaseSetting.MIN_PROFILE;
 import static io.spg99.settings.DatabaseSetting.SIZE;
 
-import io.spg99.control.rule.Refused;
 import io.spg99.lifecycle.model.Profile;
 import io.spg99.lifecycle.model.Tunables;
 import io.spg99.settings.DatabaseSetting;

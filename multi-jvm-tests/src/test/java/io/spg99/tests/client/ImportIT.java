@@ -335,7 +335,7 @@ class ImportIT {
         assertTrue(cli.run("db", "list")
                 .good()
                 .out()
-                .matches("(?s).*/killed +creating [^\n]* running +" + StockBuilds.TESTED + "\n.*"));
+                .matches("(?s).*/killed +creating [^\n]* running +" + StockBuilds.TESTED + " [^\n]*\n.*"));
         String unfinished = cli.show("killed").get("id").asText();
         source.execute("killed", "CREATE OR REPLACE FUNCTION stall() RETURNS boolean LANGUAGE sql AS 'SELECT true'");
 

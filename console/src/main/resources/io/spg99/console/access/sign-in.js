@@ -1,8 +1,8 @@
 // Sends the browser to an OpenID provider, and completes the sign-in when the browser comes back.
 
 import { html } from 'lit-html';
-import { post } from '../api/api.js';
-import { ask, byKey, Refusal } from '../ui/ui.js';
+import { ApiError, post } from '../api/api.js';
+import { ask, byKey, Refusal, why } from '../ui/ui.js';
 import { t } from '../ui/words.js';
 import { rightsText } from './key-rights.js';
 import './words-sign-in.js';
@@ -11,6 +11,11 @@ import './words-sign-in.js';
 
 /** The provider can only send the browser to /, so the tab remembers the page that the person wanted. */
 const WANTED = 'spg99.wanted';
+
+/** @param {unknown} error of a step of a sign-in */
+export function signInProblem(error) {
+  return error instanceof ApiError && error.status ? t('sign_in_failed', { why: error.message }) : why(error);
+}
 
 /** @param {string} provider */
 export async function goToProvider(provider) {

@@ -1,10 +1,15 @@
-// The texts of a sign-in, and of the page People.
+// The texts of the login, of a sign-in, and of the page People.
 
 import { WORDS } from '../ui/words.js';
 
 const SIGN_IN_WORDS = {
   en: {
     provider: 'Provider',
+    login_hint: 'Enter an API key. ./spg99 dev writes one to .spg99/dev.json, and prints a link that logs you in.',
+    login_wrong: 'This key is not valid. Copy the whole key, including spg99_.',
+    sign_in_with: 'Sign in with {name}',
+    sign_in_failed: 'The sign-in failed: {why}',
+    or_key: 'or use an API key',
     provider_refused: 'The provider has not signed you in. {reason}',
     no_providers: 'This platform has no provider for sign-ins. An operator names one in the settings of the control nodes.',
     person: 'Person',
@@ -50,6 +55,11 @@ const SIGN_IN_WORDS = {
   },
   ru: {
     provider: 'Провайдер',
+    login_hint: 'Введите ключ API. ./spg99 dev записывает его в .spg99/dev.json и печатает ссылку для входа.',
+    login_wrong: 'Ключ не подходит. Скопируйте его целиком, вместе с spg99_ в начале.',
+    sign_in_with: 'Войти через {name}',
+    sign_in_failed: 'Войти не удалось: {why}',
+    or_key: 'или с ключом API',
     provider_refused: 'Провайдер не выполнил вход. {reason}',
     no_providers: 'На этой платформе нет провайдера для входа. Оператор указывает его в настройках управляющих узлов.',
     person: 'Человек',

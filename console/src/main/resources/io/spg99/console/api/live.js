@@ -1,5 +1,7 @@
 // What happens on the platform, as it happens. A browser opens few connections to one server: one tab listens, and tells the others.
 
+import { get } from './api.js';
+
 /** @typedef {import('./types.js').Happening} Happening */
 
 const NAME = 'spg99-events';
@@ -35,30 +37,21 @@ function listen() {
   source.onerror = () => {
     // It comes back by itself from a lost connection, but not from an answer that is no stream.
     if (source?.readyState === EventSource.CLOSED) {
+      // An EventSource hides the status. If it was 401, this request gets it too, which ends the session.
+      get('/v2/keys/current').catch(() => {});
       setTimeout(() => source?.readyState === EventSource.CLOSED && listen(), RETRY_MS);
     }
   };
 }
 
-/** @type {AbortController | undefined} */
-let turn;
-
-/** Begins to listen, here or by another tab. */
+/** Begins to listen, here or by another tab. A tab keeps the lock until it is closed or loaded again. */
 export function start() {
-  stop();
   if (!others || !navigator.locks) {
     listen();
     return;
   }
   others.onmessage = (message) => tellHere(message.data);
-  turn = new AbortController();
-  const over = new Promise((resolve) => turn?.signal.addEventListener('abort', resolve));
-  navigator.locks
-    .request(NAME, { signal: turn.signal }, () => {
-      listen();
-      return over;
-    })
-    .catch(() => {}); // stopped while it waited
+  navigator.locks.request(NAME, () => new Promise(listen));
 }
 
 /** Catches up after the platform was lost. The old connection may be dead although the browser has seen no error. */
@@ -67,13 +60,6 @@ export function resume() {
     listen();
   }
   tellHere({ at: '', kind: MISSED });
-}
-
-export function stop() {
-  turn?.abort();
-  turn = undefined;
-  source?.close();
-  source = undefined;
 }
 
 /**

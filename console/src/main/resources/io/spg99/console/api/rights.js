@@ -12,15 +12,6 @@ export function setHolder(found) {
   key = found;
 }
 
-/** Pages that outlive a change of tab, oldest first. @type {Map<string, {discard: () => void}>} */
-export const keptPages = new Map();
-
-/** The next user of this browser must not see their data. */
-export function forgetSession() {
-  keptPages.forEach((page) => page.discard());
-  keptPages.clear();
-}
-
 /** The providers at which people sign in, and whether anybody signs in, be it only a CI job. */
 export const platform = { providers: /** @type {{name: string}[]} */ ([]), hasSignIns: false };
 

@@ -141,6 +141,8 @@
  * @property {string | null} [sql] the SQL access of a limited key
  * @property {boolean} [lasting]
  * @property {string} [person] of a sign-in, whose grant is the key's name
+ * @property {string} [issuer] of a sign-in
+ * @property {string} [subject] the person's ID at that issuer
  * @property {string} [secret]
  */
 
@@ -460,6 +462,7 @@
  * @typedef {object} Host
  * @property {string} tenant
  * @property {string} name
+ * @property {string} id of the database; a tab is opened again if another database takes the name
  * @property {Database | undefined} database
  * @property {string} tag of its settings
  * @property {number | undefined} branches how many it has

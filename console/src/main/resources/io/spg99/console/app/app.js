@@ -2,16 +2,16 @@
 
 import { html, nothing, render } from 'lit-html';
 import { ApiError, get, onLoggedOut, post, remove } from '../api/api.js';
+import { endSession, hadSession, hasJustEnded, recordSession } from '../api/browser-session.js';
 import { checkContact, isLost, onContactChange } from '../api/contact.js';
 import { DatabasePage } from './database.js';
 import { DatabasesPage } from '../databases/databases.js';
 import { LaterPage, withStyle } from '../ui/later.js';
 import * as live from '../api/live.js';
-import { loginView } from '../access/login.js';
 import { noticeView } from '../ui/notice.js';
 import { loadProfiles } from '../ui/profiles.js';
-import { forgetSession, holder, maySee, onlyConfirms, platform, setHolder } from '../api/rights.js';
-import { attempt, failedView, messagesView, onUpdate, retryFailed, update, why } from '../ui/ui.js';
+import { holder, maySee, onlyConfirms, platform, setHolder } from '../api/rights.js';
+import { attempt, closeDialogs, failedView, messagesView, onUpdate, retryFailed, say, update, why } from '../ui/ui.js';
 import { language, switchLanguage, t } from '../ui/words.js';
 
 /** @typedef {import('../api/types.js').Page} Page */
@@ -32,14 +32,17 @@ const MENU = [
 /** Pages say how long ago something was. */
 const TIMES_PASS_MS = 10_000;
 
+const LOGIN_LINK = /^#login=(\w+)$/;
+
 const THEME = 'spg99.theme';
 const THEMES = ['system', 'light', 'dark'];
 
 /** @type {Page | undefined} */
 let page;
-/** @type {'unknown' | 'in' | 'out'} */
+/** It never goes back from "in", because the end of a session loads the Console again. @type {'unknown' | 'signing_in' | 'in' | 'out'} */
 let session = 'unknown';
-let loginProblem = '';
+/** Whether the user has yet to be told that a session has ended. */
+let owesMessage = hasJustEnded;
 /** Why it is not known whether there is a session. @type {unknown} */
 let sessionProblem;
 /** Each link is scrolled to only once for a page, so that the user can scroll away. */
@@ -81,15 +84,21 @@ function pageFor() {
     case 'audit':
       return new LaterPage(async () => new (await withStyle('audit/audit.css', import('../audit/audit.js'))).AuditPage(query));
     default:
-      return tenant && name ? new DatabasePage(tenant, name, part, query) : new DatabasesPage(query);
+      return tenant && name ? new DatabasePage(tenant, name, part) : new DatabasesPage(query);
+  }
+}
+
+function onAddress() {
+  if (LOGIN_LINK.test(location.hash)) {
+    location.reload();
+  } else if (session === 'in') {
+    hasNavigated = true;
+    closeDialogs(location.hash);
+    openPage();
   }
 }
 
 function openPage() {
-  if (session !== 'in') {
-    return;
-  }
-  hasNavigated = !!page;
   page?.close();
   page = pageFor();
   page.open();
@@ -108,37 +117,78 @@ function revealCurrentLinks() {
   }
 }
 
-/** Where the session stands: asked once, and after each login. */
+/** Finds out whether there is a session: once, and after each login. */
 async function begin() {
-  const link = /^#login=(\w+)$/.exec(location.hash);
-  if (link) {
-    // It is used up now, and has no place in the history.
-    history.replaceState(null, '', '/');
-    await post('/console/session', { link: link[1] }).catch(() => {
-      loginProblem = t('login_used');
-    });
-  }
-  const answer = new URLSearchParams(location.search);
-  if (answer.has('code') || answer.has('error')) {
-    await withProvider(({ returnFromProvider }) => returnFromProvider(answer, begin));
-  }
+  const problem = await logInByAddress();
   const offered = loadOfferedProviders();
   try {
-    setHolder(await get('/v2/keys/current'));
-    loginProblem = '';
-    session = 'in';
-    if (!onlyConfirms()) {
-      live.start();
-      loadProfiles();
-      loadHasSignIns();
+    // A tab whose session has just ended need not ask.
+    const key = owesMessage && !hadSession() ? undefined : await get('/v2/keys/current').catch(ignoreRefusal);
+    if (key) {
+      enter(key);
+    } else {
+      await offered;
+      showLogin(problem || (owesMessage || hadSession() ? t('session_ended') : ''));
     }
-    openPage();
+    owesMessage = false;
   } catch (error) {
-    await offered;
-    session = isRefused(error) ? 'out' : 'unknown';
+    session = 'unknown';
     sessionProblem = error;
   }
   update();
+}
+
+/** Uses a login link or a provider's answer, if the address has one. @returns {Promise<string>} why that has failed, if it has */
+async function logInByAddress() {
+  const link = LOGIN_LINK.exec(location.hash);
+  if (link) {
+    // It is used up now, and has no place in the history.
+    history.replaceState(null, '', '/');
+    return post('/console/session', { link: link[1] }).then(() => '', () => t('login_used'));
+  }
+  const answer = new URLSearchParams(location.search);
+  if (!answer.has('code') && !answer.has('error')) {
+    return '';
+  }
+  session = 'signing_in';
+  update();
+  return import('../access/sign-in.js').then(({ returnFromProvider, signInProblem }) => returnFromProvider(answer, begin).then(() => '', signInProblem), why);
+}
+
+/** Only a refusal shows that a key is not valid. A platform that is away says nothing about it. @param {unknown} error */
+function ignoreRefusal(error) {
+  if (!(error instanceof ApiError && error.status >= 400 && error.status < 500)) {
+    throw error;
+  }
+}
+
+/** @param {import('../api/types.js').Key} key */
+function enter(key) {
+  if (session === 'in') {
+    // The login was sent twice, perhaps with two keys.
+    location.reload();
+    return;
+  }
+  recordSession(key.id);
+  setHolder(key);
+  session = 'in';
+  if (owesMessage) {
+    say(t('session_replaced'), true);
+  }
+  if (!onlyConfirms()) {
+    live.start();
+    loadProfiles();
+    loadHasSignIns();
+  }
+  openPage();
+}
+
+/** @param {string} problem */
+function showLogin(problem) {
+  recordSession('');
+  session = 'out';
+  page = new LaterPage(async () => new (await withStyle('access/login.css', import('../access/login.js'))).LoginPage(begin, problem));
+  page.open();
 }
 
 /** A refusal here must not end the session. */
@@ -152,57 +202,6 @@ async function loadHasSignIns() {
   const found = maySee('keys') ? await get('/v2/providers').catch(() => undefined) : undefined;
   platform.hasSignIns = !!holder().person || found?.items.length > 0;
   update();
-}
-
-/** @param {(module: typeof import('../access/sign-in.js')) => Promise<void>} step of a sign-in */
-async function withProvider(step) {
-  loginProblem = '';
-  try {
-    await step(await import('../access/sign-in.js'));
-  } catch (error) {
-    loginProblem = error instanceof ApiError && error.status ? t('sign_in_failed', { why: error.message }) : why(error);
-  }
-  update();
-}
-
-/** @param {string} provider */
-function signIn(provider) {
-  return withProvider(({ goToProvider }) => goToProvider(provider));
-}
-
-/** @param {string} key */
-async function login(key) {
-  loginProblem = '';
-  try {
-    await post('/console/session', { key });
-    await begin();
-  } catch (error) {
-    loginProblem = error instanceof ApiError && [400, 401].includes(error.status) ? t('login_wrong') : why(error);
-    update();
-  }
-}
-
-/** Only a refusal shows that a key is not valid. A platform that is away says nothing about it. @param {unknown} error */
-function isRefused(error) {
-  return error instanceof ApiError && error.status >= 400 && error.status < 500;
-}
-
-function leave() {
-  live.stop();
-  page?.close();
-  page = undefined;
-  forgetSession();
-  document.querySelectorAll('dialog').forEach((dialog) => dialog.remove());
-  session = 'out';
-  update();
-}
-
-/** The first refusal only shows that nobody is logged in, and begin() handles it. */
-function onSessionEnded() {
-  if (session === 'in') {
-    loginProblem = holder().person ? t('session_ended') : '';
-    leave();
-  }
 }
 
 function applyTheme() {
@@ -265,7 +264,7 @@ function changeLanguage() {
 
 async function logout() {
   await remove('/console/session');
-  leave();
+  endSession();
 }
 
 function view() {
@@ -273,8 +272,9 @@ function view() {
   if (session === 'unknown') {
     return sessionProblem ? html`<main class="login">${noticeView(false)}${failedView(sessionProblem, begin)}</main>` : nothing;
   }
-  if (session === 'out') {
-    return html`${loginView(login, signIn, loginProblem)}${messagesView()}`;
+  if (session !== 'in') {
+    const content = session === 'out' ? page?.view() : html`<p role="status">${t('awaiting_provider')}</p>`;
+    return html`<main class="login">${noticeView(false)}${content}</main>${messagesView()}`;
   }
   return html`<a class="skip" href="#main" @click=${toContent}>${t('skip')}</a>${menuView()}
     <main id="main" tabindex="-1" class=${isLost() ? 'stale' : ''}>
@@ -354,10 +354,11 @@ function onContact(hasReturned) {
 
 onUpdate(draw);
 onContactChange(onContact);
-onLoggedOut(onSessionEnded);
+// The first refusal only shows that nobody is logged in, and begin() handles it.
+onLoggedOut(() => session === 'in' && endSession());
 applyTheme();
 document.querySelector('noscript')?.remove();
-window.addEventListener('hashchange', openPage);
+window.addEventListener('hashchange', onAddress);
 window.addEventListener('keydown', onKey);
 document.addEventListener('visibilitychange', () => document.hidden || checkContact());
 setInterval(draw, TIMES_PASS_MS);

@@ -6,7 +6,7 @@ import * as live from '../api/live.js';
 import { may } from '../api/rights.js';
 import { askToRestart, branch, canRestart, canStop, canWake, stop, wake } from '../databases/actions.js';
 import { withStyle } from '../ui/later.js';
-import { attempt, branchTagsView, emptyView, failedView, loadingView, update } from '../ui/ui.js';
+import { attempt, branchTagsView, closeDialogs, emptyView, failedView, loadingView, update } from '../ui/ui.js';
 import { t } from '../ui/words.js';
 import { PARTS, tabsView } from './tabs.js';
 
@@ -33,9 +33,8 @@ export class DatabasePage {
    * @param {string} tenant
    * @param {string} name
    * @param {string} [part] one of {@link PARTS}; without one, the overview
-   * @param {URLSearchParams} [query] for that part
    */
-  constructor(tenant, name, part = '', query = new URLSearchParams()) {
+  constructor(tenant, name, part = '') {
     this.path = pathOf({ tenant, name });
     this.tenant = tenant;
     this.name = name;
@@ -61,21 +60,34 @@ export class DatabasePage {
     /** @type {ReturnType<typeof setTimeout> | undefined} */
     this.countSoon = undefined;
     this.partName = Object.hasOwn(PARTS, part) ? part : 'overview';
-    /** @type {import('../api/types.js').Page} */
-    this.part = PARTS[this.partName](this, query);
+    /** It is opened once the database is known, because what the user types belongs to its ID. @type {import('../api/types.js').Page | undefined} */
+    this.part = undefined;
+  }
+
+  get id() {
+    return this.database?.id ?? '';
+  }
+
+  /** Replaces the open tab, if there is one. */
+  openPart() {
+    this.part?.close();
+    this.part = PARTS[this.partName](this, new URLSearchParams(location.hash.split('?')[1]));
+    this.part.open();
   }
 
   open() {
     this.isOpen = true;
     this.load().then(() => this.countBranches());
-    this.part.open();
+    if (this.database) {
+      this.openPart();
+    }
     this.loadOrigin();
     this.unfollow = live.follow((event) => this.onEvent(event));
   }
 
   close() {
     this.isOpen = false;
-    this.part.close();
+    this.part?.close();
     clearTimeout(this.soon);
     clearTimeout(this.countSoon);
     this.unfollow?.();
@@ -84,7 +96,7 @@ export class DatabasePage {
   }
 
   search() {
-    this.part.search?.();
+    this.part?.search?.();
   }
 
   title() {
@@ -136,18 +148,22 @@ export class DatabasePage {
 
   /** @param {Database} database @param {string} tag */
   show(database, tag) {
+    const isOther = this.id !== database.id;
     const isReplaced = !!this.database && (this.database.timeline_id !== database.timeline_id || (!!this.database.import && !database.import));
     this.database = database;
     this.tag = tag;
     if (!this.isOpen) {
       return;
     }
-    if (isReplaced && SHOW_CONTENTS.includes(this.partName)) {
-      this.part.close();
-      this.part = PARTS[this.partName](this, new URLSearchParams(location.hash.split('?')[1]));
-      this.part.open();
+    if (isOther && this.part) {
+      // The open dialogs were meant for the database that had this name before.
+      closeDialogs();
+      this.origin = this.branches = undefined;
     }
-    this.part.refresh?.();
+    if (isOther || (isReplaced && SHOW_CONTENTS.includes(this.partName))) {
+      this.openPart();
+    }
+    this.part?.refresh?.();
     this.loadOrigin();
     this.loadMovingIn();
   }
@@ -201,6 +217,6 @@ export class DatabasePage {
       ${database.parent ? this.origin?.view(database) : nothing}
       ${database.import && database.state !== 'deleting' ? this.movingIn?.unfinishedView(database, database.import) : nothing}
       ${database.restoring ? html`<p class="card restoring" role="status">${t('restoring_now')}</p>` : nothing}
-      ${tabsView(database, this.partName)} ${this.part.view()}`;
+      ${tabsView(database, this.partName)} ${this.part?.view()}`;
   }
 }

@@ -17,7 +17,7 @@ import { t } from '../ui/words.js';
  */
 export const PARTS = {
   overview: (host) => new OverviewPage(host),
-  tables: ({ tenant, name }, query) => withSql(mayRunSql(), import('../tables/tables.js'), ({ TablesPage }) => new TablesPage(tenant, name, query)),
+  tables: (host, query) => withSql(mayRunSql(), import('../tables/tables.js'), ({ TablesPage }) => new TablesPage(host, query)),
   sql: (host) => withSql(mayRunSql(), import('../sql/sql.js'), ({ sqlPageOf }) => sqlPageOf(host)),
   branches: (host) => later('history/history.css', import('../history/branches-tab.js'), ({ BranchesPage }) => new BranchesPage(host)),
   history: (host, query) => later('history/history.css', import('../history/history-tab.js'), ({ HistoryPage }) => new HistoryPage(host, query)),

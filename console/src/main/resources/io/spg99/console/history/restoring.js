@@ -103,8 +103,10 @@ function askToReplace(database, { word, view, fields, body, then }) {
         say(t('op_cancel_done'));
         return;
       }
+      // It may open another page, which closes the dialogs of this one.
+      const next = then(form);
       showOutcome(t(`${word}_done`, database), outcome.after, outcome.losses);
-      await then(form);
+      await next;
     },
   });
   return redraw;

@@ -20,6 +20,8 @@ export class SettingsForm {
   /** @param {import('../api/types.js').Host} host */
   constructor(host) {
     this.host = host;
+    /** With the ID, a change cannot reach another database that has taken the name. */
+    this.path = pathOf({ tenant: host.tenant, name: host.id });
     /** @type {{items: Setting[], postgres_versions?: number[]} | undefined} */
     this.offered = undefined;
     /** Why the settings could not be listed. @type {unknown} */
@@ -122,7 +124,7 @@ export class SettingsForm {
   /** Fails if somebody else has changed the settings meanwhile. @param {object} settings @param {Map<string, string | boolean>} sent */
   async send(settings, sent) {
     try {
-      const { value, tag } = await patch(pathOf(this.host), settings, this.tag);
+      const { value, tag } = await patch(this.path, settings, this.tag);
       this.returnFocus();
       // The user may have typed more while the request was running.
       this.changes = new Map([...this.changes].filter(([name, typed]) => typed !== sent.get(name)));

@@ -1,7 +1,7 @@
 // The text that is edited: CodeMirror, fetched when the first editor is opened, and what the browser keeps of it.
 
 import { html } from 'lit-html';
-import { keep, kept, KEPT_LENGTH, mayHavePassword } from './kept.js';
+import { keep, kept, KEPT_LENGTH, mayHavePassword, storageKey } from './kept.js';
 import { load } from '../ui/later.js';
 import { update } from '../ui/ui.js';
 import { t } from '../ui/words.js';
@@ -13,10 +13,6 @@ const LIBRARY = '/console/lib/codemirror';
 /** In this order: each adds to the first. */
 const SCRIPTS = ['lib/codemirror.js', 'mode/sql/sql.js', 'addon/hint/show-hint.js', 'addon/hint/sql-hint.js', 'addon/edit/matchbrackets.js'];
 const STYLES = [`${LIBRARY}/lib/codemirror.css`, `${LIBRARY}/addon/hint/show-hint.css`, '/console/sql/sql.css'];
-
-/** Kept by the browser, for each database. */
-const TEXT = 'spg99.sql.text.';
-const SCHEMA = 'spg99.sql.schema.';
 
 /** @type {Promise<void> | undefined} */
 let library;
@@ -31,11 +27,12 @@ async function loadLibrary() {
 
 export class Editor {
   /**
-   * @param {string} name of the database
+   * @param {string} databaseId
    * @param {{run: () => void, explain: () => void}} actions
    */
-  constructor(name, actions) {
-    this.name = name;
+  constructor(databaseId, actions) {
+    this.textKey = storageKey('text', databaseId);
+    this.schemaKey = storageKey('schema', databaseId);
     this.actions = actions;
     this.isReady = false;
     /** CodeMirror's own part of the page. */
@@ -46,7 +43,7 @@ export class Editor {
     /** @type {any} */
     this.mark = undefined;
     /** @type {Record<string, string[]>} */
-    this.tables = JSON.parse(kept(SCHEMA + name) || '{}');
+    this.tables = JSON.parse(kept(this.schemaKey) || '{}');
   }
 
   async open() {
@@ -74,7 +71,7 @@ export class Editor {
     const { CodeMirror } = /** @type {any} */ (window);
     this.place.textContent = '';
     this.mirror = CodeMirror(this.place, {
-      value: kept(TEXT + this.name),
+      value: kept(this.textKey),
       mode: 'text/x-pgsql',
       lineNumbers: true,
       lineWrapping: true,
@@ -99,13 +96,11 @@ export class Editor {
         mirror.showHint();
       }
     });
-    // An older version kept every text.
-    this.keepText();
   }
 
   keepText() {
     const text = this.mirror.getValue();
-    keep(TEXT + this.name, mayHavePassword(text) ? '' : text.slice(0, KEPT_LENGTH));
+    keep(this.textKey, mayHavePassword(text) ? '' : text.slice(0, KEPT_LENGTH));
   }
 
   /** Ctrl-Z brings the previous text back. @param {string} text */
@@ -145,7 +140,7 @@ export class Editor {
     }
     const text = JSON.stringify(this.tables);
     if (text.length < KEPT_LENGTH) {
-      keep(SCHEMA + this.name, text);
+      keep(this.schemaKey, text);
     }
     this.mirror?.setOption('hintOptions', { tables: this.tables, completeSingle: false });
   }

@@ -1,5 +1,7 @@
 // What the browser keeps for a database's SQL tab. It never keeps a statement that may contain a password.
 
+import { holder } from '../api/rights.js';
+
 /** @typedef {{name: string, text: string}} Saved */
 /** @typedef {{at: string, text: string}} Run */
 
@@ -16,6 +18,18 @@ const URL_WITH_PASSWORD = /:\/\/[^\s/:]*:[^\s@/]/;
 /** Errs on the safe side. @param {string} text */
 export function mayHavePassword(text) {
   return (SECRET_WORD.test(text) && CONSTANT.test(text)) || URL_WITH_PASSWORD.test(text.replace(/:\d+\b(?![^\s/]*@)/g, ''));
+}
+
+/**
+ * Returns the name under which something is kept for this user. A person has a new key after each sign-in, and another database
+ * can take a database's name. `api/browser-session.js` deletes all but the saved queries when the session ends.
+ *
+ * @param {'text' | 'schema' | 'history' | 'saved'} kind
+ * @param {string} databaseId
+ */
+export function storageKey(kind, databaseId) {
+  const { id, issuer, subject } = holder();
+  return `spg99.sql.${kind}.${JSON.stringify([databaseId, ...(subject ? [issuer, subject] : [id])])}`;
 }
 
 /** @param {string} key @param {string} text @returns {boolean} false if the storage is full or not allowed */
@@ -48,10 +62,10 @@ function keptList(key) {
 
 /** The history and the saved queries. They are read for each use, because other browser tabs change them too. */
 export class KeptQueries {
-  /** @param {string} database as tenant/name */
-  constructor(database) {
-    this.historyKey = `spg99.sql.history.${database}`;
-    this.savedKey = `spg99.sql.saved.${database}`;
+  /** @param {string} databaseId */
+  constructor(databaseId) {
+    this.historyKey = storageKey('history', databaseId);
+    this.savedKey = storageKey('saved', databaseId);
   }
 
   /** @returns {Run[]} newest first */

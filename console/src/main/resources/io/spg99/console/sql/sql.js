@@ -10,7 +10,7 @@ import { KeptQueries } from './kept.js';
 import { planOf, planView } from './plan.js';
 import { isBackslashCommand, KNOWN_COMMANDS, runBackslashCommand } from './psql.js';
 import { resultView } from './results.js';
-import { keptPages, mayWrite } from '../api/rights.js';
+import { mayWrite } from '../api/rights.js';
 import { readCatalog } from '../data/session.js';
 import { structureView } from '../data/structure.js';
 import { ask, errorKind, update, why } from '../ui/ui.js';
@@ -52,21 +52,24 @@ const CHANGES_SCHEMA = /\b(create|alter|drop)\b/i;
 /** The results of this many databases stay in memory. */
 const KEPT_PAGES = 5;
 
+/** Oldest first. @type {Map<string, SqlPage>} */
+const keptPages = new Map();
+
 /**
  * The page as it was left, with its results and what still runs.
  *
  * @param {import('../api/types.js').Host} host
  */
 export function sqlPageOf(host) {
-  const key = `${host.tenant}/${host.name}`;
-  const found = keptPages.get(key);
-  const page = found instanceof SqlPage ? found : new SqlPage(host);
+  // A page sends its statements to a name, so it is of no use after a rename.
+  const key = `${host.id} ${host.name}`;
+  const page = keptPages.get(key) ?? new SqlPage(host);
   page.host = host;
   keptPages.delete(key);
   keptPages.set(key, page);
-  const kept = [...keptPages].filter(([, other]) => other instanceof SqlPage);
-  if (kept.length > KEPT_PAGES) {
-    keptPages.delete(kept[0][0]);
+  if (keptPages.size > KEPT_PAGES) {
+    const [oldest] = keptPages.keys();
+    keptPages.delete(oldest);
   }
   return page;
 }
@@ -80,8 +83,8 @@ class SqlPage {
     this.timeline = undefined;
     this.database = pathOf({ tenant, name });
     this.path = `${this.database}/sql`;
-    this.editor = new Editor(`${tenant}/${name}`, { run: () => this.run(), explain: () => this.explain() });
-    this.queries = new KeptQueries(`${tenant}/${name}`);
+    this.editor = new Editor(host.id, { run: () => this.run(), explain: () => this.explain() });
+    this.queries = new KeptQueries(host.id);
     this.export = new CsvExport(this.database);
     this.readOnly = !mayWrite();
     /** While something runs. @type {AbortController | undefined} */
@@ -107,11 +110,6 @@ class SqlPage {
 
   close() {
     this.editor.close();
-  }
-
-  discard() {
-    this.running?.abort();
-    this.export.running?.abort();
   }
 
   run() {

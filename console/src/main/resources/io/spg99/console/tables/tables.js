@@ -6,7 +6,7 @@ import { addressOf, pathOf } from '../api/api.js';
 import { describeTable, listTables, MAX_LISTED } from '../data/catalog.js';
 import { count, size } from '../ui/format.js';
 import { invitationView } from '../databases/moving-in.js';
-import { keptPages, mayWrite } from '../api/rights.js';
+import { mayWrite } from '../api/rights.js';
 import { Rows } from './rows.js';
 import { wakeView } from '../data/session.js';
 import { structureView } from '../data/structure.js';
@@ -22,16 +22,16 @@ const SEARCH_WAIT_MS = 250;
 
 const REMEMBERED_DATABASES = 20;
 
-/** The table and the filters that each database showed last, oldest first. @type {Map<string, URLSearchParams>} */
+/** The table and the filters that each database showed last, by its ID, oldest first. @type {Map<string, URLSearchParams>} */
 const lastQueries = new Map();
 
 export class TablesPage {
   /**
-   * @param {string} tenant
-   * @param {string} name
+   * @param {import('../api/types.js').Host} host
    * @param {URLSearchParams} query can name a table, filters and an order
    */
-  constructor(tenant, name, query) {
+  constructor({ id, tenant, name }, query) {
+    this.id = id;
     this.tenant = tenant;
     this.name = name;
     this.path = pathOf({ tenant, name });
@@ -45,7 +45,7 @@ export class TablesPage {
     this.soon = undefined;
     this.isRemembered = !query.has('table');
     /** Of the chosen table. */
-    this.query = (this.isRemembered && lastQueries.get(this.path)) || query;
+    this.query = (this.isRemembered && lastQueries.get(id)) || query;
     const table = this.query.get('table');
     /** A narrow screen shows the list only on request, once a table is chosen. */
     this.showsList = false;
@@ -96,13 +96,12 @@ export class TablesPage {
   /** @param {URLSearchParams} query */
   remember(query) {
     this.query = query;
-    lastQueries.delete(this.path);
-    lastQueries.set(this.path, query);
+    lastQueries.delete(this.id);
+    lastQueries.set(this.id, query);
     if (lastQueries.size > REMEMBERED_DATABASES) {
       const [oldest] = lastQueries.keys();
       lastQueries.delete(oldest);
     }
-    keptPages.set('tables', { discard: () => lastQueries.clear() });
   }
 
   /** @param {Name} table @param {URLSearchParams} [query] with its filters and its order */

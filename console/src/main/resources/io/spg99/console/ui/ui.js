@@ -119,6 +119,7 @@ export function ask({ title, view, action, dismiss = () => t(action ? 'cancel' :
   const id = `dialog-${++dialogs}`;
   dialog.setAttribute('aria-labelledby', id);
   dialog.classList.toggle('large', wide);
+  dialog.dataset.address = location.hash;
   let problem = '';
   let busy = false;
   const cancelled = new AbortController();
@@ -189,6 +190,11 @@ export function ask({ title, view, action, dismiss = () => t(action ? 'cancel' :
     dialog.querySelector('form')?.requestSubmit();
   }
   return draw;
+}
+
+/** @param {string} [kept] the dialogs that were opened at this address stay */
+export function closeDialogs(kept) {
+  document.querySelectorAll('dialog').forEach((dialog) => (kept && dialog.dataset.address === kept) || dialog.close());
 }
 
 /** @param {string} text */

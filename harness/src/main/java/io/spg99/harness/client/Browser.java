@@ -139,6 +139,22 @@ public final class Browser implements AutoCloseable {
         call("POST", session + "/url", Map.of("url", url));
     }
 
+    /** Returns the handle of the tab that the other methods use. */
+    public String tab() {
+        return call("GET", session + "/window", Map.of()).asText();
+    }
+
+    /** Opens an empty tab, and returns its handle for {@link #useTab}. */
+    public String newTab() {
+        return call("POST", session + "/window/new", Map.of("type", "tab"))
+                .path("handle")
+                .asText();
+    }
+
+    public void useTab(String handle) {
+        call("POST", session + "/window", Map.of("handle", handle));
+    }
+
     public JsonNode run(String script, Object... arguments) {
         return call("POST", session + "/execute/sync", Map.of("script", script, "args", List.of(arguments)));
     }
@@ -204,6 +220,32 @@ public final class Browser implements AutoCloseable {
                     throw e;
                 }
             }
+        }
+    }
+
+    /** Clicks twice at the element's place, whatever is there after the first click. */
+    public void clickTwice(String css, String words) {
+        JsonNode middle = run(
+                "arguments[0].scrollIntoView({block: 'center'}); const box = arguments[0].getBoundingClientRect();"
+                        + " return [box.x + box.width / 2, box.y + box.height / 2]",
+                Map.of(ELEMENT, await(css, words)));
+        for (int count = 1; count <= 2; count++) {
+            for (String type : List.of("mousePressed", "mouseReleased")) {
+                command(
+                        "Input.dispatchMouseEvent",
+                        Map.of(
+                                "type",
+                                type,
+                                "button",
+                                "left",
+                                "clickCount",
+                                count,
+                                "x",
+                                middle.get(0),
+                                "y",
+                                middle.get(1)));
+            }
+            run("return new Promise(requestAnimationFrame)");
         }
     }
 

@@ -167,7 +167,7 @@ class EveryConsolePageIT {
     }
 
     @Test
-    void theCommonDialogsAndTheLoginWorkForEverybody() {
+    void theCommonDialogsAndTheLoginWorkForEverybody() throws IOException {
         checkDialog("Create database");
         checkDialog("Search");
         open(SHOP);
@@ -177,6 +177,7 @@ class EveryConsolePageIT {
         browser.click("button", "Log out");
         browser.see(".login input[name=key]", "");
         assertEquals("Log in · SPG99", browser.run("return document.title").asText());
+        checks.install();
         checks.keyboard("the login");
         checks.looks("the login");
     }

@@ -114,7 +114,7 @@ export class RolesPage {
       action: t('create'),
       view: () => html`<label>${t('name')}<input name="name" required autofocus autocomplete="off" spellcheck="false" /></label>
         ${passwordView(offered)}
-        <label>${t('role_rights')}<select name="rights">${Object.keys(RIGHTS).map((one) => html`<option value=${one}>${t(one)}</option>`)}</select></label>
+        <label>${t('role_rights')}<select name="rights">${Object.keys(RIGHTS).map((one) => html`<option value=${one}>${t(one)}</option>`)}</select><small>${t('role_policies_hint')}</small></label>
         ${sharingView('role_shared_new', sharing)}`,
       work: async (form) => {
         const [name, password, rights] = ['name', 'password', 'rights'].map((field) => String(form.get(field)));

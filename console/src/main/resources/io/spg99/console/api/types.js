@@ -348,6 +348,7 @@
  * @property {string} baseType the type, or that below a domain, with its length or precision
  * @property {string} plainType with its schema; no domain, and without a length or precision, so that a cast to it cuts nothing
  * @property {Record<string, string>} operators the schema of each operator that takes exactly that type
+ * @property {boolean} hasOrder whether ORDER BY takes its type
  * @property {string} category pg_type.typcategory
  * @property {boolean} isNullable
  * @property {boolean} isGenerated from other columns
@@ -365,6 +366,10 @@
  * @property {string | null} definition of a view
  * @property {string[]} key the columns that identify a row; none if there are no such columns
  * @property {boolean} hasChildren tables that inherit from it, and that its key does not cover
+ * @property {boolean} hidesRows row-level security applies to the user
+ * @property {boolean} mayRead all its columns
+ * @property {string[]} replacedByRules the commands that have a rule DO INSTEAD
+ * @property {Record<string, string>} settings lc_monetary, which decides what an amount means; it is kept as it was when the rows were read
  * @property {{schema: string, name: string, columns: string[], targets: string[]}[]} references its foreign keys
  * @property {{name: string, deletes: boolean}[]} dependents the tables whose rows a deletion deletes or changes
  * @property {Column[]} columns

@@ -2,6 +2,7 @@
 
 import { html, nothing } from 'lit-html';
 import { post } from '../api/api.js';
+import { exactText } from './exact-text.js';
 import { ownStatement } from './statements.js';
 import { loadingView, Refusal } from '../ui/ui.js';
 import { t } from '../ui/words.js';
@@ -14,6 +15,9 @@ const MAX_NAME_BYTES = 63;
 
 /** A role that owns the database chooses its search path, and could otherwise have its own functions run. */
 const BUILT_IN_PATH = { query: ownStatement('SET LOCAL search_path = pg_catalog, pg_temp') };
+
+/** The pages recognise types by their usual names. Compiling a catalog query would take longer than running it. */
+const CATALOG_SETTINGS = exactText({ quote_all_identifiers: 'off', standard_conforming_strings: 'on', jit: 'off' });
 
 /** A change of a role or a job has no Cancel. While it waits, it would also keep the locks that it has taken, such as those of a role's tables. */
 const SHORT_WAITS = { query: ownStatement(`SET LOCAL lock_timeout = '5s'`) };
@@ -35,7 +39,7 @@ const USUAL_PATH = {
 export async function readCatalog(path, queries, signal) {
   const cursors = queries.map((statement, i) => ({ ...statement, query: ownStatement(`DECLARE own_${i} CURSOR FOR ${statement.query}`) }));
   const fetches = queries.map((_, i) => ({ query: ownStatement(`FETCH ALL FROM own_${i}`) }));
-  const { results } = await post(`${path}/sql`, { queries: [BUILT_IN_PATH, ...cursors, USUAL_PATH, ...fetches], read_only: true }, undefined, signal);
+  const { results } = await post(`${path}/sql`, { queries: [BUILT_IN_PATH, CATALOG_SETTINGS, ...cursors, USUAL_PATH, ...fetches], read_only: true }, undefined, signal);
   return results.slice(-queries.length).map((/** @type {{rows: any[]}} */ result) => result.rows);
 }
 
@@ -62,6 +66,18 @@ export async function transact(path, queries, { readOnly = false, signal, name }
   const headers = { 'Neon-Array-Mode': 'true', 'Neon-Raw-Text-Output': 'true', ...(name ? { 'Idempotency-Key': name } : {}) };
   const { results } = await post(`${path}/sql`, { queries, read_only: readOnly }, headers, signal);
   return results.at(-1).rows;
+}
+
+/**
+ * Reads rows of a table in their exact text, which can go back as a key, a filter or an edited value.
+ *
+ * @param {string} path of the database
+ * @param {import('../api/types.js').Table} table
+ * @param {Statement[]} queries
+ * @param {AbortSignal} [signal]
+ */
+export function readRows(path, table, queries, signal) {
+  return transact(path, [exactText(table.settings), ...queries], { readOnly: true, signal });
 }
 
 /** @param {string} name of something that is to be created */

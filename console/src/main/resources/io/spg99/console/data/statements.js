@@ -1,13 +1,12 @@
-// The statements that read and change a table's rows. Names are quoted, and values are parameters. They run with the
+// The statements that read a table's rows. Names are quoted, and values are parameters. They run with the
 // database's search path, so each function, operator and type has its schema.
 
 /** @typedef {import('../api/types.js').Column} Column */
 /** @typedef {import('../api/types.js').Statement} Statement */
 /** @typedef {import('../api/types.js').Table} Table */
 /** @typedef {{column: string, operator: string, value: string}} Filter */
-/** @typedef {{column: string, descending: boolean, asText?: boolean}} Sort  asText is for a type that has no order */
+/** @typedef {{column: string, descending: boolean}} Sort */
 /** @typedef {{filters: Filter[], sort?: Sort}} Selection */
-/** @typedef {{column: string, value: string | null | undefined}} Assignment  undefined is the column's default */
 
 export const PAGE_ROWS = 50;
 
@@ -16,9 +15,6 @@ export const SHOWN_LENGTH = 200;
 
 /** A longer value cannot be edited. */
 export const EDITED_LENGTH = 200_000;
-
-/** The name in the error of a change whose keys did not match one row each. Its detail is the number of rows. */
-export const ONE_ROW = 'console_one_row';
 
 /** A role can create arrays, composite types, enums and ranges, and its own function that casts them to text. */
 const CATEGORIES_OF_ROLES = ['A', 'C', 'E', 'R'];
@@ -32,8 +28,9 @@ export const OPERATORS = {
   '>': (column, value) => compare(column, '>', value()),
   '≥': (column, value) => compare(column, '>=', value()),
   contains: (column, value) => `pg_catalog.strpos(pg_catalog.lower(${textOf(column)}), pg_catalog.lower(${value()})) OPERATOR(pg_catalog.>) 0`,
-  'IS NULL': ({ name }) => `${of(name)} IS NULL`,
-  'IS NOT NULL': ({ name }) => `${of(name)} IS NOT NULL`,
+  // For a composite value, IS NULL would test the fields.
+  'IS NULL': ({ name }) => `${of(name)} IS NOT DISTINCT FROM NULL`,
+  'IS NOT NULL': ({ name }) => `${of(name)} IS DISTINCT FROM NULL`,
 };
 
 /** @param {string} name */
@@ -42,7 +39,7 @@ export function quoted(name) {
 }
 
 /** @param {Table} table */
-const nameOf = (table) => `${quoted(table.schema)}.${quoted(table.name)}`;
+export const nameOf = (table) => `${quoted(table.schema)}.${quoted(table.name)}`;
 
 /** With its table's alias, so that ORDER BY cannot mean an output column of the same name. @param {string} column */
 const of = (column) => `t.${quoted(column)}`;
@@ -52,13 +49,17 @@ const columnOf = (table, name) => /** @type {Column} */ (table.columns.find((col
 
 /**
  * Both sides have exactly the operator's type, so that no other operator matches better. PostgreSQL has quoted the names.
+ * A type without an order is compared as text: json has no =, and that of box compares areas.
  *
  * @param {Column} column
  * @param {string} operator
  * @param {string} value
  */
-function compare({ name, plainType, operators }, operator, value) {
-  return `${of(name)}::${plainType} OPERATOR(${operators[operator] ?? 'pg_catalog'}.${operator}) ${value}::${plainType}`;
+function compare(column, operator, value) {
+  const { name, plainType, operators, hasOrder } = column;
+  return hasOrder
+    ? `${of(name)}::${plainType} OPERATOR(${operators[operator] ?? 'pg_catalog'}.${operator}) ${value}::${plainType}`
+    : `(${textOf(column)}) OPERATOR(pg_catalog.${operator}) ${value}::pg_catalog.text`;
 }
 
 /** concat uses the type's output function instead of a cast, but turns NULL into an empty text. @param {Column} column */
@@ -88,7 +89,7 @@ function order(table, { sort }) {
   if (!sort && key.length === 0) {
     return '';
   }
-  const first = sort ? [sort.asText ? textOf(columnOf(table, sort.column)) : of(sort.column)] : [];
+  const first = sort ? [columnOf(table, sort.column).hasOrder ? of(sort.column) : textOf(columnOf(table, sort.column))] : [];
   const last = key.length > 0 && !hasChildren ? [] : ['r', 'p', 'm'].includes(kind) ? ['t.tableoid', 't.ctid'] : ['pg_catalog.concat(t.*) COLLATE pg_catalog."C"'];
   return ` ORDER BY ${[...new Set([...first, ...key.map(of), ...last])].map((one) => one + (sort?.descending ? ' DESC' : '')).join(', ')}`;
 }
@@ -103,7 +104,8 @@ function from(table, { filters }, parameter) {
 const cut = (table, length) => table.columns.map((column) => `pg_catalog.left(${textOf(column)}, ${length + 1})`);
 
 /**
- * A page, and one row more if there is another page. Each row has the cut values, and then the whole key.
+ * A page, and one row more if there is another page. Each row has the cut values, and then the whole key. Among inheriting
+ * tables, a key ends with the OID of the row's table.
  *
  * @param {Table} table
  * @param {Selection} selection
@@ -113,10 +115,11 @@ const cut = (table, length) => table.columns.map((column) => `pg_catalog.left(${
  */
 export function page(table, selection, offset, { rows, length } = { rows: PAGE_ROWS + 1, length: SHOWN_LENGTH }) {
   const sorted = order(table, selection);
-  const values = [...cut(table, length), ...table.key.map(of)].join(', ');
+  const origin = table.hasChildren && table.key.length > 0 ? ['t.tableoid'] : [];
+  const values = [...cut(table, length), ...table.key.map(of), ...origin].join(', ');
   if (sorted) {
     return [
-      statement((parameter) => `SELECT ${values} FROM (SELECT * ${from(table, selection, parameter)}${sorted} LIMIT ${rows} OFFSET ${parameter(String(offset))}) t`),
+      statement((parameter) => `SELECT ${values} FROM (SELECT ${['*', ...origin].join(', ')} ${from(table, selection, parameter)}${sorted} LIMIT ${rows} OFFSET ${parameter(String(offset))}) t`),
     ];
   }
   // Unsorted pages fit together only if each is read in the same way. With LIMIT, the plan and the sorts of a view depend on the page.
@@ -135,9 +138,11 @@ export function countRows(table, selection) {
   return statement((parameter) => `SELECT pg_catalog.count(*) ${from(table, selection, parameter)}`);
 }
 
-/** @param {Table} table @param {string[][]} keys @param {(value: string) => string} parameter */
-function byKeys(table, keys, parameter) {
-  const conditions = keys.map((key) => table.key.map((column, i) => compare(columnOf(table, column), '=', parameter(key[i]))).join(' AND '));
+/** @param {Table} table @param {string[][]} keys @param {(value: string, type: string) => string} parameter */
+export function byKeys(table, keys, parameter) {
+  const origin = /** @type {Column} */ ({ name: 'tableoid', plainType: 'pg_catalog.oid', operators: {}, hasOrder: true });
+  const columns = [...table.key.map((name) => columnOf(table, name)), ...(table.hasChildren ? [origin] : [])];
+  const conditions = keys.map((key) => columns.map((column, i) => compare(column, '=', parameter(key[i], column.plainType))).join(' AND '));
   return `WHERE ${conditions.join(' OR ')}`;
 }
 
@@ -149,48 +154,6 @@ export function someRows(table, selection, keys) {
 /** @param {Table} table @param {string[]} key */
 export function oneRow(table, key) {
   return statement((parameter) => `SELECT ${cut(table, EDITED_LENGTH).join(', ')} FROM ${nameOf(table)} t ${byKeys(table, [key], parameter)} LIMIT 2`);
-}
-
-/**
- * Rolls a change back unless it affects that many rows. Somebody may have deleted a row, and the key of a table is
- * not unique among the tables that inherit from it.
- *
- * @param {number} rows
- * @param {Statement} change
- * @returns {Statement[]}
- */
-function onExactly(rows, { query, params }) {
-  const check = `DO $$ BEGIN IF pg_catalog.current_setting('console.rows') OPERATOR(pg_catalog.<>) '${rows}' THEN RAISE cardinality_violation
-    USING MESSAGE = 'the change must affect exactly the chosen rows', CONSTRAINT = '${ONE_ROW}', DETAIL = pg_catalog.current_setting('console.rows'); END IF; END $$`;
-  const counted = `SELECT pg_catalog.set_config('console.rows', pg_catalog.count(*)::pg_catalog.text, true) FROM changed`;
-  return [{ query: `WITH changed AS (${query} RETURNING 1) ${counted}`, params }, { query: ownStatement(check) }];
-}
-
-/** @param {Table} table @param {string[]} key @param {Assignment[]} assignments */
-export function updateRow(table, key, assignments) {
-  return onExactly(
-    1,
-    statement((parameter) => {
-      const set = assignments.map(({ column, value }) => `${quoted(column)} = ${value === undefined ? 'DEFAULT' : parameter(value)}`);
-      return `UPDATE ${nameOf(table)} t SET ${set.join(', ')} ${byKeys(table, [key], parameter)}`;
-    }),
-  );
-}
-
-/** @param {Table} table @param {string[][]} keys */
-export function deleteRows(table, keys) {
-  return onExactly(keys.length, statement((parameter) => `DELETE FROM ${nameOf(table)} t ${byKeys(table, keys, parameter)}`));
-}
-
-/** @param {Table} table @param {Assignment[]} assignments @returns {Statement[]} */
-export function insertRow(table, assignments) {
-  return [
-    statement((parameter) => {
-      const values = assignments.map(({ value }) => (value === undefined ? 'DEFAULT' : parameter(value)));
-      const columns = assignments.map(({ column }) => quoted(column));
-      return `INSERT INTO ${nameOf(table)} ${columns.length ? `(${columns.join(', ')}) VALUES (${values.join(', ')})` : 'DEFAULT VALUES'}`;
-    }),
-  ];
 }
 
 /** Marks a statement that the Console runs for itself, so that the tab Queries can hide it. @param {string} query */

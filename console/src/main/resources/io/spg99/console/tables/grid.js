@@ -94,8 +94,8 @@ function rowView(rows, row, index, isCurrent) {
     const tick = (/** @type {MouseEvent} */ event) => rows.tick(row, !isTicked, event.shiftKey);
     return html`<td class="actions">
       <label><input type="checkbox" tabindex=${tabIndex} aria-label=${t('row_select', { key: name })} .checked=${live(isTicked)} @click=${tick} /></label>
-      <button class="quiet small edit" tabindex=${tabIndex} aria-label="${t('edit')}: ${name}" @click=${() => rows.openOnce(() => askToEdit(rows, row.key))}>${t('edit')}</button>
-      <button class="quiet small bad" tabindex=${tabIndex} aria-label="${t('delete')}: ${name}" title=${t('delete')} @click=${() => askToDelete(rows, [row.key])}>✕</button>
+      <button class="quiet small edit" tabindex=${tabIndex} aria-label="${t('edit')}: ${name}" @click=${() => rows.openOnce(() => askToEdit(rows.grid, row.key))}>${t('edit')}</button>
+      <button class="quiet small bad" tabindex=${tabIndex} aria-label="${t('delete')}: ${name}" title=${t('delete')} @click=${() => askToDelete(rows.grid, [row.key])}>✕</button>
     </td>`;
   };
   const onFocus = () => {
@@ -134,6 +134,6 @@ export function gridView(rows, shown) {
         )}</tbody>
       </table>
     </div>
-    ${shown.length ? nothing : html`<p class="cut">${t(selection.filters.length ? 'no_match' : 'no_rows')}</p>`}
+    ${shown.length ? nothing : html`<p class="cut">${t(selection.filters.length ? 'no_match' : table.hidesRows ? 'no_visible_rows' : 'no_rows')}</p>`}
   </section>`;
 }

@@ -3,17 +3,18 @@
 import { html, nothing } from 'lit-html';
 import { ApiError } from '../api/api.js';
 import { awaitLateCommit, newRequestName } from '../data/cancelling.js';
+import { deleteRows, insertRow, NOT_MATCHED, outcomeOf, SKIPPED, updateRow } from './changes.js';
 import { Field } from './field.js';
 import { count } from '../ui/format.js';
 import { jsonTypeOf } from '../data/json.js';
-import { transact } from '../data/session.js';
-import { deleteRows, insertRow, ONE_ROW, oneRow, updateRow } from '../data/statements.js';
+import { readRows, transact } from '../data/session.js';
+import { oneRow } from '../data/statements.js';
 import { ask, Refusal, say, why } from '../ui/ui.js';
 import { showValue } from '../data/value-view.js';
 import { t } from '../ui/words.js';
 
 /** @typedef {import('../api/types.js').Table} Table */
-/** @typedef {import('../data/statements.js').Assignment} Assignment */
+/** @typedef {import('./changes.js').Assignment} Assignment */
 
 /** The table that is changed, and how to read its rows again. @typedef {{path: string, table: Table, reload: () => void}} Grid */
 
@@ -23,16 +24,24 @@ const EDITOR = { width: 420, height: 260, margin: 12 };
 /** @param {number} rows that the keys have matched @param {number} expected */
 const mismatch = (rows, expected = 1) => new Refusal(t(rows > expected ? 'row_not_unique' : expected > 1 ? 'rows_gone' : 'row_gone'));
 
+/** @param {import('./changes.js').Outcome} outcome @param {boolean} hasRule @returns {string} empty if PostgreSQL has done just what the user asked for */
+function deviation({ rows, altered }, hasRule) {
+  return rows === 0 ? t('row_not_inserted') : hasRule ? t('row_ruled') : altered.length > 0 ? t('row_altered', { columns: altered.join(', ') }) : '';
+}
+
 /**
+ * Makes a change, and says what has come of it.
+ *
  * @param {Grid} grid
- * @param {import('../api/types.js').Statement[]} statements
+ * @param {import('./changes.js').Change} change
  * @param {AbortSignal} signal closes the request, at which the server rolls it back
- * @param {{assignments?: Assignment[], rows?: number}} about the values that are the first parameters, and how many rows must change
+ * @param {string} success the message
  */
-async function change({ path, reload }, statements, signal, { assignments = [], rows }) {
+async function make({ path, table, reload }, change, signal, success) {
   const name = newRequestName();
   try {
-    await transact(path, statements, { signal, name });
+    const warning = deviation(outcomeOf(change, await transact(path, change.statements, { signal, name })), change.hasRule);
+    say(warning || success, !!warning);
     reload();
   } catch (error) {
     if (signal.aborted) {
@@ -44,12 +53,16 @@ async function change({ path, reload }, statements, signal, { assignments = [], 
       reload();
       throw new Refusal(t('sql_check'));
     }
-    if (error.body.constraint === ONE_ROW) {
-      throw mismatch(Number(error.body.detail), rows);
+    if (error.body.constraint === NOT_MATCHED) {
+      throw mismatch(Number(error.body.detail), change.rows);
     }
-    // PostgreSQL names the parameter that it cannot read, but not its column.
+    if (error.body.constraint === SKIPPED) {
+      throw new Refusal(t('row_skipped'));
+    }
+    // PostgreSQL names the parameter that it cannot read, or the domain that refuses a value, but not its column.
     const parameter = Number(/parameter \$(\d+)/.exec(error.body.where ?? '')?.[1]);
-    const column = assignments.filter(({ value }) => value !== undefined)[parameter - 1]?.column ?? error.body.column;
+    const ofDomain = table.columns.filter((one) => one.type === error.body.dataType && change.columns.includes(one.name));
+    const column = change.columns[parameter - 1] ?? error.body.column ?? (ofDomain.length === 1 && ofDomain[0].name);
     throw column ? new Refusal(`${t('row_in_column', { column })} ${why(error)}`) : error;
   }
 }
@@ -69,14 +82,13 @@ export function askToInsert(grid) {
   const fields = table.columns.map((column) => new Field(column, column.default === null && column.isNullable ? null : undefined));
   askForFields(t('row_insert_into', table), fields, async (signal) => {
     const assignments = assignmentsOf(fields.filter(({ value }) => value !== undefined));
-    await change(grid, insertRow(table, assignments), signal, { assignments });
-    say(t('row_inserted'));
+    await make(grid, insertRow(table, assignments), signal, t('row_inserted'));
   });
 }
 
 /** Reads a row again, because the grid has only the beginning of long values. @param {Grid} grid @param {string[]} key */
 export async function readRow({ path, table, reload }, key) {
-  const rows = await transact(path, [oneRow(table, key)], { readOnly: true });
+  const rows = await readRows(path, table, [oneRow(table, key)]);
   if (rows.length !== 1) {
     reload();
     throw mismatch(rows.length);
@@ -88,8 +100,7 @@ export async function readRow({ path, table, reload }, key) {
 async function saveChanges(grid, key, fields, signal) {
   const assignments = assignmentsOf(fields.filter(({ isChanged }) => isChanged));
   if (assignments.length > 0) {
-    await change(grid, updateRow(grid.table, key, assignments), signal, { assignments });
-    say(t('saved'));
+    await make(grid, updateRow(grid.table, key, assignments), signal, t('saved'));
   }
 }
 
@@ -156,10 +167,7 @@ export function askToDelete(grid, keys) {
     view: () => html`<ul class="row-keys" tabindex=${isOne ? nothing : 0}>${keys.map((key) => html`<li><code>${keyText(table, key)}</code></li>`)}</ul>
       <p>${t(isOne ? 'row_delete_hint' : 'rows_delete_hint', table)}</p>
       ${dependentsView(true, 'row_delete_cascades')} ${dependentsView(false, 'row_delete_resets')}`,
-    work: async (_, cancelled) => {
-      await change(grid, deleteRows(table, keys), cancelled, { rows: keys.length });
-      say(isOne ? t('row_deleted') : t('rows_deleted', { count: count(keys.length) }));
-    },
+    work: (_, cancelled) => make(grid, deleteRows(table, keys), cancelled, isOne ? t('row_deleted') : t('rows_deleted', { count: count(keys.length) })),
   });
 }
 

@@ -1,15 +1,16 @@
 // The rows of a table: one page at a time, sorted and filtered by the database.
 
 import { html, nothing } from 'lit-html';
-import { ApiError } from '../api/api.js';
+import { describeTable } from '../data/catalog.js';
 import { CsvExport } from '../csv/export.js';
 import { count } from '../ui/format.js';
 import { gridView } from './grid.js';
 import { jsonTypeOf } from '../data/json.js';
 import { mayWrite } from '../api/rights.js';
 import { askToDelete, askToEditCell, askToInsert, readRow } from './row.js';
-import { transact } from '../data/session.js';
+import { readRows } from '../data/session.js';
 import { allRows, countRows, EDITED_LENGTH, OPERATORS, page, PAGE_ROWS, SHOWN_LENGTH, someRows } from '../data/statements.js';
+import { queryFor, selectionIn } from './table-address.js';
 import { attempt, byKey, loadingView, Refusal, update, valueOf, why } from '../ui/ui.js';
 import { showValue } from '../data/value-view.js';
 import { t } from '../ui/words.js';
@@ -23,16 +24,17 @@ import { t } from '../ui/words.js';
  * @typedef {object} Links
  * @property {(table: {schema: string, name: string}, selection: Selection) => string} addressOf
  * @property {(selection: Selection) => void} onSelect
+ * @property {() => void} onRefresh
  */
-
-/** PostgreSQL's error for a type without an order, such as json or point. */
-const NO_OPERATOR = '42883';
 
 /** @param {string} operator */
 const operatorText = (operator) => (operator === 'contains' ? t('contains') : operator);
 
 /** @param {string} operator */
 const takesValue = (operator) => !operator.startsWith('IS ');
+
+/** Rows that were read under one shape do not fit another. @param {Table} table */
+const shapeOf = ({ columns, key, hasChildren, settings }) => JSON.stringify([columns, key, hasChildren, settings]);
 
 export class Rows {
   /**
@@ -53,6 +55,7 @@ export class Rows {
     /** The cell at which Tab enters the grid. */
     this.focus = { row: 0, column: 0 };
     this.isOpening = false;
+    this.isClosed = false;
     /** A narrow screen shows the tools only on request. */
     this.showsTools = false;
     /** The page that is shown. @type {{offset: number, rows: Row[], hasMore: boolean} | undefined} */
@@ -68,7 +71,13 @@ export class Rows {
   }
 
   close() {
+    this.isClosed = true;
     this.running?.abort();
+  }
+
+  /** A dialog keeps the description under which its row was read, because a key means nothing under another one. */
+  get grid() {
+    return { path: this.path, table: this.table, reload: () => this.reload() };
   }
 
   /** Why rows cannot be changed here; empty if they can. */
@@ -98,27 +107,28 @@ export class Rows {
     }
   }
 
-  /** @param {number} offset @param {AbortSignal} signal @returns {Promise<(string | null)[][]>} */
-  async fetchPage(offset, signal) {
-    const { sort } = this.selection;
-    try {
-      return await transact(this.path, page(this.table, this.selection, offset), { readOnly: true, signal });
-    } catch (error) {
-      // Only PostgreSQL can tell whether an array or a composite type has an order. A filter can cause the same error.
-      if (!(error instanceof ApiError) || error.body.code !== NO_OPERATOR || !sort || sort.asText) {
-        throw error;
-      }
-      const selection = { ...this.selection, sort: { ...sort, asText: true } };
-      const rows = await transact(this.path, page(this.table, selection, offset), { readOnly: true, signal });
-      this.selection = selection;
-      return rows;
+  /** @param {AbortSignal} signal */
+  async describeAgain(signal) {
+    const table = await describeTable(this.path, this.table.schema, this.table.name, signal);
+    if (!table) {
+      throw new Refusal(t('table_gone', this.table));
     }
+    if (shapeOf(table) !== shapeOf(this.table)) {
+      this.shown = undefined;
+      this.ticked.clear();
+      this.selection = selectionIn(queryFor(table, this.selection), table);
+      this.links.onSelect(this.selection);
+    }
+    this.table = table;
   }
 
-  /** @param {number} offset */
-  load(offset) {
+  /** @param {number} offset @param {boolean} [mayHaveChanged] whether the table's description is read again */
+  load(offset, mayHaveChanged = false) {
     return this.read(async (signal) => {
-      const found = await this.fetchPage(offset, signal);
+      if (mayHaveChanged) {
+        await this.describeAgain(signal);
+      }
+      const found = await readRows(this.path, this.table, page(this.table, this.selection, offset), signal);
       if (found.length === 0 && offset > 0) {
         // Its last rows were deleted.
         await this.load(offset - PAGE_ROWS);
@@ -137,17 +147,25 @@ export class Rows {
     });
   }
 
-  /** A property, because the dialogs take it by itself. */
-  reload = async () => {
+  async reload() {
+    // A change can end after the user has gone to another page.
+    if (this.isClosed) {
+      return;
+    }
     this.total = undefined;
-    await this.load(this.shown?.offset ?? 0);
+    await this.load(this.shown?.offset ?? 0, true);
     // The focus is lost if its row has gone.
     requestAnimationFrame(() => {
       if (document.activeElement === document.body) {
         /** @type {HTMLElement | null} */ (document.querySelector('.grid td[tabindex="0"]'))?.focus({ preventScroll: true });
       }
     });
-  };
+  }
+
+  refresh() {
+    this.links.onRefresh();
+    this.reload();
+  }
 
   /** @param {Partial<Selection>} change */
   select(change) {
@@ -186,7 +204,7 @@ export class Rows {
 
   /** @param {Row} row @param {number} index of the column @param {Element} cell */
   openCell(row, index, cell) {
-    return this.whyReadOnly ? this.showCell(row, index) : this.openOnce(() => askToEditCell(this, row.key, index, cell));
+    return this.whyReadOnly ? this.showCell(row, index) : this.openOnce(() => askToEditCell(this.grid, row.key, index, cell));
   }
 
   /** @param {Row} row @param {number} index of the column */
@@ -201,9 +219,9 @@ export class Rows {
   /** A row without a key is found by its place, at which another row may be by now. @param {Row} row */
   async longValues({ key, place, values }) {
     if (key.length > 0) {
-      return readRow(this, key);
+      return readRow(this.grid, key);
     }
-    const [found] = await transact(this.path, page(this.table, this.selection, place, { rows: 1, length: EDITED_LENGTH }), { readOnly: true });
+    const [found] = await readRows(this.path, this.table, page(this.table, this.selection, place, { rows: 1, length: EDITED_LENGTH }));
     if (!found || values.some((value, i) => (value !== null && value.length > SHOWN_LENGTH ? !found[i]?.startsWith(value) : found[i] !== value))) {
       this.reload();
       throw new Refusal(t('rows_changed'));
@@ -229,6 +247,7 @@ export class Rows {
     const { shown, whyReadOnly } = this;
     return html`${this.toolsView()} ${this.chipsView()}
     ${this.problem ? html`<p class="problem" role="alert">${why(this.problem)}</p>` : nothing} ${this.export.problemView()}
+    ${this.table.hidesRows ? html`<p class="run-note hidden-rows">${t('rows_hidden')}</p>` : nothing}
     ${shown ? html`${gridView(this, shown.rows)} ${this.tickedView(shown.rows)} ${this.pagesView(shown)}` : this.running ? loadingView() : nothing}
     ${whyReadOnly ? html`<p class="hint read-only">${whyReadOnly}</p>` : nothing}
     <p class="hint" id="grid-keys">${t(whyReadOnly ? 'grid_keys_show' : 'grid_keys_edit')}</p>`;
@@ -246,7 +265,7 @@ export class Rows {
     return html`<button class="quiet small narrow-only" aria-expanded=${this.showsTools} @click=${toggle}>${t('rows_tools')}</button>
       <div class="row row-tools ${this.showsTools ? '' : 'folded'}">
         <form class="filter" @submit=${(/** @type {SubmitEvent} */ event) => this.addFilter(event)}>
-          <select name="column" required aria-label=${t('column')}>${this.table.columns.map(({ name }) => html`<option value=${name}>${name}</option>`)}</select>
+          <select name="column" required aria-label=${t('column')}>${byKey(this.table.columns, ({ name }) => name, ({ name }) => html`<option value=${name}>${name}</option>`)}</select>
           <select name="operator" aria-label=${t('operator')} @input=${setOperator}>
             ${Object.keys(OPERATORS).map((one) => html`<option value=${one} ?selected=${one === this.operator}>${operatorText(one)}</option>`)}
           </select>
@@ -254,9 +273,9 @@ export class Rows {
           <button class="quiet">${t('add_filter')}</button>
         </form>
         <div class="actions">
-          <button class="quiet" @click=${() => this.reload()}>${t('refresh')}</button>
+          <button class="quiet" @click=${() => this.refresh()}>${t('refresh')}</button>
           ${this.export.buttonView(this.table.name, () => allRows(this.table, this.selection))}
-          ${this.whyReadOnly ? nothing : html`<button class="primary" @click=${() => askToInsert(this)}>${t('row_insert')}</button>`}
+          ${this.whyReadOnly ? nothing : html`<button class="primary" @click=${() => askToInsert(this.grid)}>${t('row_insert')}</button>`}
         </div>
       </div>`;
   }
@@ -284,7 +303,7 @@ export class Rows {
     return html`<div class="ticked-rows">
       <span role="status">${t('rows_selected', { count: count(keys.length) })}</span>
       <button class="quiet small" ?disabled=${!!this.export.running} @click=${save}>${t('rows_export')}</button>
-      <button class="quiet small bad" @click=${() => askToDelete(this, keys)}>${t('rows_delete')}</button>
+      <button class="quiet small bad" @click=${() => askToDelete(this.grid, keys)}>${t('rows_delete')}</button>
       <button class="quiet small" @click=${() => this.tickAll(false)}>${t('rows_unselect')}</button>
     </div>`;
   }
@@ -302,7 +321,7 @@ export class Rows {
   /** Counting reads the whole table, so it is done only on request. */
   count() {
     return this.read(async (signal) => {
-      const [[total]] = await transact(this.path, [countRows(this.table, this.selection)], { readOnly: true, signal });
+      const [[total]] = await readRows(this.path, this.table, [countRows(this.table, this.selection)], signal);
       this.total = Number(total);
     });
   }
@@ -311,7 +330,7 @@ export class Rows {
   rangeText(offset, end, hasMore) {
     const total = hasMore ? this.total : end;
     const parts = { from: count(offset + 1), to: count(end), total: count(total ?? Math.round(this.table.estimate)) };
-    const hasEstimate = this.selection.filters.length === 0 && this.table.estimate > end;
+    const hasEstimate = this.selection.filters.length === 0 && !this.table.hidesRows && this.table.estimate > end;
     return t(total !== undefined ? 'range' : hasEstimate ? 'range_about' : 'range_open', parts);
   }
 }

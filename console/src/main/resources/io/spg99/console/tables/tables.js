@@ -3,8 +3,8 @@
 import { html, nothing } from 'lit-html';
 import { keyed } from 'lit-html/directives/keyed.js';
 import { addressOf, pathOf } from '../api/api.js';
-import { describeTable, listTables, MAX_LISTED } from '../data/catalog.js';
-import { count, size } from '../ui/format.js';
+import { describeTable, listTables } from '../data/catalog.js';
+import { size } from '../ui/format.js';
 import { invitationView } from '../databases/moving-in.js';
 import { mayWrite } from '../api/rights.js';
 import { Rows } from './rows.js';
@@ -19,6 +19,9 @@ import { t } from '../ui/words.js';
 /** @typedef {{schema: string, name: string}} Name */
 
 const SEARCH_WAIT_MS = 250;
+
+/** The list begins with this many tables, and grows by as many on request. */
+const LISTED = 2000;
 
 const REMEMBERED_DATABASES = 20;
 
@@ -36,8 +39,11 @@ export class TablesPage {
     this.name = name;
     this.path = pathOf({ tenant, name });
     this.address = `${addressOf({ tenant, name })}/tables`;
-    /** @type {Awaited<ReturnType<typeof listTables>> | undefined} */
+    /** @type {Awaited<ReturnType<typeof listTables>> & {hasMore: boolean} | undefined} */
     this.list = undefined;
+    this.limit = LISTED;
+    /** Counts the requests for the list, so that a late answer to an earlier one is ignored. */
+    this.requests = 0;
     /** @type {unknown} */
     this.problem = undefined;
     this.searched = '';
@@ -81,14 +87,17 @@ export class TablesPage {
     requestAnimationFrame(() => /** @type {HTMLElement | null} */ (document.querySelector('.relations input'))?.focus());
   }
 
-  async load() {
-    const searched = this.searched;
+  async load(limit = this.limit) {
+    const request = ++this.requests;
+    this.limit = limit;
     try {
-      const list = await listTables(this.path, searched);
-      this.list = searched === this.searched ? list : this.list;
-      this.problem = undefined;
+      const { schemas, relations } = await listTables(this.path, this.searched, limit + 1);
+      if (request === this.requests) {
+        this.list = { schemas, relations: relations.slice(0, limit), hasMore: relations.length > limit };
+        this.problem = undefined;
+      }
     } catch (error) {
-      this.problem = error;
+      this.problem = request === this.requests ? error : this.problem;
     }
     update();
   }
@@ -110,6 +119,7 @@ export class TablesPage {
     /** @type {import('./rows.js').Links} */
     const links = {
       addressOf: (table, selection) => this.linkTo(table, selection),
+      onRefresh: () => this.load(),
       onSelect: (selection) => {
         this.remember(queryFor(mine, selection));
         history.replaceState(null, '', this.linkTo(mine, selection));
@@ -177,23 +187,23 @@ export class TablesPage {
   }
 
   /** @param {NonNullable<TablesPage['list']>} list */
-  listView({ schemas, relations }) {
+  listView({ schemas, relations, hasMore }) {
     const onSearch = (/** @type {Event} */ event) => {
       this.searched = valueOf(event);
       clearTimeout(this.soon);
-      this.soon = setTimeout(() => this.load(), SEARCH_WAIT_MS);
+      this.soon = setTimeout(() => this.load(LISTED), SEARCH_WAIT_MS);
     };
     const used = [...new Set(relations.map(({ schema }) => schema))];
-    const isComplete = !this.searched && relations.length < MAX_LISTED;
+    const isComplete = !this.searched && !hasMore;
     const empty = schemas.filter(({ name, mayCreate }) => isComplete && mayCreate && !used.includes(name)).map(({ name }) => name);
     const schemaView = (/** @type {string} */ schema) =>
       html`<h2>${schema}</h2><ul>${byKey(relations.filter((one) => one.schema === schema), ({ name }) => name, (one) => this.relationView(one))}</ul>`;
     return html`<aside class="relations ${this.chosen && !this.showsList ? 'folded' : ''}" aria-label=${t('tables')}>
-      <input type="search" placeholder=${t('search_tables')} aria-label=${t('search_tables')} @input=${onSearch} />
+      <input type="search" placeholder=${t('search_tables')} aria-label=${t('search_tables')} .value=${this.searched} @input=${onSearch} />
       <div>
         ${byKey([...used, ...empty], (schema) => schema, schemaView)}
         ${this.searched && relations.length === 0 ? html`<p class="hint">${t('no_match')}</p>` : nothing}
-        ${relations.length === MAX_LISTED ? html`<p class="hint">${t('tables_cut', { count: count(MAX_LISTED) })}</p>` : nothing}
+        ${hasMore ? html`<button class="quiet small" @click=${() => this.load(this.limit + LISTED)}>${t('tables_more')}</button>` : nothing}
       </div>
       ${mayWrite() ? html`<button class="quiet" @click=${() => this.import()}>${t('csv_import_new')}</button>` : nothing}
     </aside>`;

@@ -302,7 +302,7 @@ export default {
   roles: 'Roles',
   extensions: 'Extensions',
   actions: 'Actions',
-  no_sql: 'This API key cannot run SQL. Log in with a key that has the permission can_create_db.',
+  no_sql: 'This API key cannot run SQL. To read tables, use a key with “SQL that only reads”.',
   profile_size: '{cpus} CPU, {memory}',
   on: 'on',
   off: 'off',

@@ -302,7 +302,7 @@ export default {
   roles: 'Роли',
   extensions: 'Расширения',
   actions: 'Действия',
-  no_sql: 'Этот ключ API не может выполнять SQL. Войдите с ключом, у которого есть право can_create_db.',
+  no_sql: 'Этот ключ API не может выполнять SQL. Чтобы читать таблицы, нужен ключ с доступом «SQL только для чтения».',
   profile_size: '{cpus} CPU, {memory}',
   on: 'вкл.',
   off: 'выкл.',

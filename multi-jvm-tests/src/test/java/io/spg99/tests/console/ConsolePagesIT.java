@@ -560,7 +560,7 @@ class ConsolePagesIT {
     @Test
     void givenAKeyThatDoesNotNameOneRow_whenARowIsChanged_thenNothingIsAndThePageSaysWhy() {
         tabs.sql("CREATE TABLE parent (id int PRIMARY KEY, v text); CREATE TABLE keyless () INHERITS (parent);"
-                + " INSERT INTO parent VALUES (1, 'a'), (2, 'b'); INSERT INTO keyless VALUES (1, 'c')");
+                + " INSERT INTO parent VALUES (2, 'b'); INSERT INTO keyless VALUES (1, 'a'), (1, 'c')");
         tabs.open("tables?table=parent");
         browser.click(".grid button", "Delete: id = 1");
         browser.click("dialog button", "Delete");

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.pekko.NotUsed;
 import org.apache.pekko.japi.Pair;
 import org.apache.pekko.stream.Materializer;
@@ -37,9 +38,19 @@ public final class CsvExport implements RowTransfer {
     /** Begins the last line of a file that is incomplete. Its quote is never closed, so that CSV readers refuse it. */
     private static final String FAILED = "\"EXPORT FAILED: ";
 
-    /** A lower value, which a database or a role may have stored, rounds floats. */
-    private static final SqlStatement ALL_DIGITS =
-            SqlStatement.around(SqlWork.PLATFORM_MARK + "SET LOCAL extra_float_digits = 3");
+    /**
+     * Under other settings, which a database or a role may have stored, a text can be read back as another value. The
+     * Console's exact-text.js has the same ones. The time zone stays, because the style ISO writes the offset.
+     */
+    private static final List<SqlStatement> EXACT_TEXT = Stream.of(
+                    "DateStyle = ISO",
+                    "IntervalStyle = postgres",
+                    "extra_float_digits = 3",
+                    "bytea_output = hex",
+                    "array_nulls = on",
+                    "xmloption = content")
+            .map(setting -> SqlStatement.around(SqlWork.PLATFORM_MARK + "SET LOCAL " + setting))
+            .toList();
 
     private static final int PIECE_BYTES = 64 * 1024;
 
@@ -61,7 +72,11 @@ public final class CsvExport implements RowTransfer {
 
     /** The transaction is read-only, because an export repeats a statement that its user has usually run before. */
     public static SqlWork work(SqlStatement query) {
-        return SqlWork.transaction("BEGIN READ ONLY", List.of(ALL_DIGITS, query), true, true);
+        return SqlWork.transaction(
+                "BEGIN READ ONLY",
+                Stream.concat(EXACT_TEXT.stream(), Stream.of(query)).toList(),
+                true,
+                true);
     }
 
     @Override

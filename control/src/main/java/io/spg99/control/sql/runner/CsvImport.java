@@ -69,6 +69,8 @@ public final class CsvImport implements RowTransfer {
         String target = schema.map(name -> Quoting.identifier(name) + ".").orElse("") + Quoting.identifier(table);
         List<String> names = columns.stream().map(Quoting::identifier).toList();
         List<SqlStatement> statements = new ArrayList<>();
+        // Otherwise the NULL in an exported array could be stored as a text.
+        statements.add(SqlStatement.around(SqlWork.PLATFORM_MARK + "SET LOCAL array_nulls = on"));
         if (!types.isEmpty()) {
             statements.add(SqlStatement.around(IntStream.range(0, names.size())
                     .mapToObj(i -> names.get(i) + " " + builtIn(types.get(i)))

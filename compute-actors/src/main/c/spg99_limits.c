@@ -187,9 +187,7 @@ limits_utility(PlannedStmt *planned, const char *text, bool read_only_tree, Proc
     const Activity exemption = exemption_of_command(planned->utilityStmt);
 
     in_utility = true;
-    if (planned->utilityStmt->type == T_TransactionStmt &&
-        ((const TransactionStmt *) planned->utilityStmt)->kind == TRANS_STMT_COMMIT_PREPARED)
-        begin_change();
+    note_command_for_changes(planned->utilityStmt);
     RUN_AS(activity_with(exemption), exemption == REFRESHING || exemption == CLEARING ? text : NULL,
            run_utility(planned, text, read_only_tree, context, parameters, environment, destination, completion));
 }
@@ -199,6 +197,7 @@ limits_run(EXECUTOR_RUN_PARAMETERS)
 {
     in_utility = false;
     has_deleted |= execution->operation == CMD_DELETE;
+    note_query_for_changes(execution);
     RUN_AS(activity_of_query(execution), NULL, next_run(EXECUTOR_RUN_ARGUMENTS));
 }
 
@@ -212,8 +211,8 @@ limits_finish(QueryDesc *execution)
 static void
 limits_access(ObjectAccessType access, Oid catalog, Oid object, int part, void *argument)
 {
-    if (access == OAT_FUNCTION_EXECUTE && object == F_NEXTVAL)
-        begin_change();
+    if (access == OAT_FUNCTION_EXECUTE)
+        note_function_for_changes(object);
     if (next_access)
         next_access(access, catalog, object, part, argument);
 }

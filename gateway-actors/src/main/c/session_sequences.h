@@ -15,7 +15,7 @@
 #include <inttypes.h>
 
 #include "session_changes.h"
-#include "session_tables.h"
+#include "spg99_tables.h"
 
 #define ORDER "/*spg99.sequences "
 
@@ -94,13 +94,6 @@ uncount_transaction(bool committed)
 }
 
 /* ---- PostgreSQL's table */
-
-/* Null until the backend has used a sequence. */
-static HTAB *
-sequence_table(void)
-{
-    return find_table(TopMemoryContext, "Sequence values");
-}
 
 static void
 empty_sequence_table(void)

@@ -49,10 +49,10 @@
 #include "session_sequences.h"
 #include "session_signals.h"
 #include "session_statements.h"
-#include "session_tables.h"
 #include "session_text.h"
 #include "session_triggers.h"
 #include "spg99_postgres.h"
+#include "spg99_tables.h"
 
 PG_MODULE_MAGIC;
 

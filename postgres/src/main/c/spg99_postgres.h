@@ -736,6 +736,13 @@ typedef struct
 
 typedef struct
 {
+    char skipped[32];
+    bool is_from;
+    MORE_FIELDS
+} CopyStmt;
+
+typedef struct
+{
     NodeTag type;
     List *relations;
     int mode;
@@ -2333,7 +2340,7 @@ extern Datum pg_trigger_depth(FunctionCallInfo call);
 
 /*
  * PostgreSQL defines the last three structures in its .c files, so no header can confirm them. The check knows them by
- * name and leaves them out. Only spg99_session.c uses them.
+ * name and leaves them out. Only spg99_session.c, spg99_tables.h and changes.c use them.
  */
 
 /* dynahash.c. The library verifies the size, hcxt and tabname whenever it finds a table. */

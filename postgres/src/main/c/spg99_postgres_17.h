@@ -150,7 +150,9 @@ struct PlannedStmt
 {
     char skipped_1[8];
     uint64_t queryId;
-    char skipped_2[104];
+    char skipped_2[1];
+    bool hasModifyingCTE;
+    char skipped_3[102];
     Node *utilityStmt;
     int stmt_location;
     int stmt_len;

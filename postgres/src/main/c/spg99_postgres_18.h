@@ -161,7 +161,9 @@ struct PlannedStmt
 {
     char skipped_1[8];
     int64_t queryId;
-    char skipped_2[128];
+    char skipped_2[9];
+    bool hasModifyingCTE;
+    char skipped_3[118];
     Node *utilityStmt;
     int stmt_location;
     int stmt_len;

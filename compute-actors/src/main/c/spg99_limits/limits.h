@@ -26,6 +26,7 @@
 #pragma weak LogMemoryContextPending
 #pragma weak MyBackendType
 #pragma weak MyDatabaseId
+#pragma weak MyProc
 #pragma weak PG_exception_stack
 #pragma weak ParallelWorkerNumber
 #pragma weak ProcDiePending
@@ -35,6 +36,7 @@
 #pragma weak QueryCancelPending
 #pragma weak RegisterResourceReleaseCallback
 #pragma weak RegisterXactCallback
+#pragma weak TopMemoryContext
 #pragma weak TransactionTimeoutPending
 #pragma weak WaitEventExtensionNew
 #pragma weak XactLastRecEnd
@@ -50,6 +52,8 @@
 #pragma weak errmsg_internal
 #pragma weak errstart
 #pragma weak find_option
+#pragma weak hash_seq_init
+#pragma weak hash_seq_search
 #pragma weak lappend
 #pragma weak my_wait_event_info
 #pragma weak object_access_hook
@@ -181,7 +185,9 @@ bool is_writing(void);
 bool is_freeing(void);
 
 /* changes.c */
-void begin_change(void);
+void note_command_for_changes(const Node *statement);
+void note_query_for_changes(const QueryDesc *execution);
+void note_function_for_changes(Oid function);
 void note_transaction_for_changes(XactEvent event);
 
 /* disk.c */

@@ -2,6 +2,7 @@ package io.spg99.compute.generation;
 
 import io.spg99.compute.limit.ChangeFile;
 import io.spg99.compute.limit.ContentsReport;
+import io.spg99.compute.limit.DatabaseFiles;
 import io.spg99.compute.server.ComputeNode;
 import io.spg99.compute.spec.GenerationSpec;
 import java.io.IOException;
@@ -68,7 +69,21 @@ final class ContentsMeter {
     synchronized Optional<ContentsReport> conclude(boolean agentWrote) {
         Optional<ChangeFile> last = read();
         last.filter(file -> agentWrote || isOutdated(file)).ifPresent(this::measure);
+        if (last.filter(this::mayLoseUnloggedData).isPresent()) {
+            report = new ContentsReport(Optional.of(node.clock().instant()), report.size());
+        }
         return last.filter(file -> file.unfinished() == 0).map(_ -> report);
+    }
+
+    /** The next server resets unlogged tables and sequences, which is a change if this one has filled them. */
+    private boolean mayLoseUnloggedData(ChangeFile file) {
+        try {
+            return file.lastNanos() != 0
+                    && DatabaseFiles.hasUnloggedRelation(node.files().run().pgdata(spec), file.database());
+        } catch (IOException e) {
+            LOG.debug("cannot look for unlogged tables: database={}", spec.databaseId(), e);
+            return true;
+        }
     }
 
     private Optional<ChangeFile> read() {

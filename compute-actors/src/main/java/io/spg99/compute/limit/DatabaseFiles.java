@@ -33,7 +33,7 @@ public final class DatabaseFiles {
             }
         });
         long bytes = unopened.values().stream().mapToLong(Long::longValue).sum();
-        for (String directory : List.of("base/" + Integer.toUnsignedString(database), "global")) {
+        for (String directory : List.of(directoryOf(database), "global")) {
             try (DirectoryStream<Path> files = Files.newDirectoryStream(pgdata.resolve(directory))) {
                 for (Path file : files) {
                     bytes += unopened.containsKey(directory + "/" + file.getFileName()) ? 0 : sizeOf(file);
@@ -41,6 +41,17 @@ public final class DatabaseFiles {
             }
         }
         return bytes;
+    }
+
+    /** Returns true if the database has a really unlogged table or sequence. Their init forks are never absent. Blocks. */
+    public static boolean hasUnloggedRelation(Path pgdata, int database) throws IOException {
+        try (DirectoryStream<Path> forks = Files.newDirectoryStream(pgdata.resolve(directoryOf(database)), "*_init")) {
+            return forks.iterator().hasNext();
+        }
+    }
+
+    private static String directoryOf(int database) {
+        return "base/" + Integer.toUnsignedString(database);
     }
 
     private static long sizeOf(Path file) throws IOException {

@@ -29,13 +29,13 @@ public interface UnknownTimelines {
     /** Deletes its objects, except for the layers that other timelines share. Returns what it was. */
     CompletionStage<Timeline> delete(TimelineId id);
 
-    /** Lists the bucket for objects of these timelines, whose databases are purged. */
+    /** Ends the uploads for these timelines, whose databases are purged, and lists the bucket for their objects. */
     CompletionStage<Leftovers> leftOf(List<TimelineId> deleted);
 
     /**
      * What the bucket still has of deleted timelines.
      *
-     * @param unfinished how many of them have objects that no other database uses
+     * @param unfinished how many of them have objects that no other database uses, or can still get one
      * @param users the databases that use blocks of the others
      * @param deferredUntil present if a recovery delays the deletion
      */

@@ -116,7 +116,7 @@ record Receipt(
         }
         return left.unfinished() == 0
                 ? Optional.empty()
-                : Optional.of("The bucket still has objects of %s. A Pageserver looks for them every five minutes."
+                : Optional.of("The bucket still has objects of %s, or an upload can still add one."
                         .formatted(Plural.of(left.unfinished(), "timeline")));
     }
 

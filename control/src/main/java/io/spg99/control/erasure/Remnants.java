@@ -54,7 +54,8 @@ public record Remnants(Duration auditRetention, Supplier<ClusterFigures> cluster
                         "node_disks",
                         Optional.of(objectsGone.plus(NODE_DISKS)),
                         "A node that has missed the purge can keep cached blocks. A stopped node deletes them after"
-                                + " its next start, and a removed node never does."),
+                                + " its next start, and a removed node never does. A node that hung and was removed can"
+                                + " also complete an upload to the bucket, so read this receipt again once it is off."),
                 copy(objectsGone),
                 new Remnant(
                         "bucket_versions",

@@ -22,8 +22,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Offers {@link BucketTimelines} to control nodes, which need no access to the bucket. It runs on each Pageserver and
- * has no state.
+ * Offers {@link BucketTimelines} to control nodes, which need no access to the bucket. It runs on each Pageserver.
  */
 public final class BucketService {
 
@@ -50,7 +49,7 @@ public final class BucketService {
     /** Answered with {@link Deleted}. The sender has made sure that no database uses the timeline. */
     record Delete(TimelineId id, ActorRef<Answer> replyTo) implements Command {}
 
-    /** Answered with {@link Left}, also if another platform has the same bucket. */
+    /** Ends this node's uploads for purged timelines. Answered with {@link Left}, also if another platform has the bucket. */
     record FindLeft(List<TimelineId> ids, ActorRef<Answer> replyTo) implements Command {}
 
     public sealed interface Answer extends StorageMessage {}

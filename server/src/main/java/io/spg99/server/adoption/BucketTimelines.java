@@ -40,13 +40,20 @@ public final class BucketTimelines {
     private final BaseImages images;
     private final TimelineDeletion deletion;
     private final Pins pins;
+    private final TimelineLeftovers leftovers;
 
-    public BucketTimelines(ObjectStore objects, SystemTimeline system, BaseImages images, TimelineDeletion deletion) {
+    public BucketTimelines(
+            ObjectStore objects,
+            UploadFence uploads,
+            SystemTimeline system,
+            BaseImages images,
+            TimelineDeletion deletion) {
         this.objects = objects;
         this.system = system;
         this.images = images;
         this.deletion = deletion;
         this.pins = new Pins(objects);
+        this.leftovers = new TimelineLeftovers(uploads, pins, deletion);
     }
 
     /** Returns the reason if a catalog other than this cluster's may use timelines in the bucket. */
@@ -100,7 +107,7 @@ public final class BucketTimelines {
     }
 
     Leftovers leftOf(TimelineId deleted) throws IOException {
-        return new TimelineLeftovers(objects, pins, deletion).of(deleted);
+        return leftovers.of(deleted);
     }
 
     void delete(TimelineId id) throws IOException {

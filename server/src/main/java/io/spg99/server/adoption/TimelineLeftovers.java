@@ -3,10 +3,10 @@ package io.spg99.server.adoption;
 import io.spg99.control.cluster.UnknownTimelines.Leftovers;
 import io.spg99.postgres.wal.TimelineId;
 import io.spg99.server.system.TimelineDeletion;
+import io.spg99.snapshot.SnapshotStore;
 import io.spg99.snapshot.origin.Origin;
 import io.spg99.snapshot.retention.Pins;
 import io.spg99.storage.history.TimelineOwner;
-import io.spg99.storage.object.ObjectStore;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -17,12 +17,16 @@ import java.util.SequencedSet;
 import java.util.Set;
 
 /** Finds out what the bucket still has of a deleted timeline, and why, and deletes what nobody uses. All methods block. */
-record TimelineLeftovers(ObjectStore objects, Pins pins, TimelineDeletion deletion) {
+record TimelineLeftovers(UploadFence objects, Pins pins, TimelineDeletion deletion) {
 
     private static final Leftovers UNFINISHED = new Leftovers(1, List.of(), Optional.empty());
 
+    /** The answer covers only this node's uploads, so every Pageserver must be asked. */
     Leftovers of(TimelineId timeline) throws IOException {
-        if (isEmpty(timeline)) {
+        if (!objects.close(timeline)) {
+            return UNFINISHED;
+        }
+        if (isEmpty(timeline, false)) {
             return Leftovers.NONE;
         }
         if (!pins.isDeleted(timeline)) {
@@ -31,22 +35,20 @@ record TimelineLeftovers(ObjectStore objects, Pins pins, TimelineDeletion deleti
         }
         SequencedSet<TimelineId> family = new LinkedHashSet<>(List.of(timeline));
         List<TimelineOwner> users = users(timeline, family);
-        if (!users.isEmpty()) {
-            return new Leftovers(0, users, Optional.empty());
-        }
         // An upload that began before the deletion can end after it, and the next sweep can be minutes away.
-        for (TimelineId member : family.reversed()) {
+        for (TimelineId member : users.isEmpty() ? family.reversed() : Set.of(timeline)) {
             if (pins.isDeleted(member)) {
                 deletion.delete(member);
             }
         }
-        return isEmpty(timeline) ? Leftovers.NONE : UNFINISHED;
+        return new Leftovers(isEmpty(timeline, !users.isEmpty()) ? 0 : 1, users, Optional.empty());
     }
 
     /** A pin has only the names of objects. */
-    private boolean isEmpty(TimelineId timeline) throws IOException {
+    private boolean isEmpty(TimelineId timeline, boolean apartFromLayers) throws IOException {
+        SnapshotStore snapshots = new SnapshotStore(objects, timeline);
         return objects.list("timelines/" + timeline + "/").stream()
-                .allMatch(key -> key.startsWith(Pins.pins(timeline)));
+                .allMatch(key -> key.startsWith(Pins.pins(timeline)) || (apartFromLayers && snapshots.owns(key)));
     }
 
     /** A deleted child only passes on what its own children need. Adds the descendants that it visits to {@code seen}. */

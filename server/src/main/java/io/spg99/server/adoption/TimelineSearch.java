@@ -9,10 +9,12 @@ import io.spg99.server.adoption.BucketService.Answer;
 import io.spg99.server.adoption.BucketService.Command;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BinaryOperator;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Gatherers;
@@ -80,11 +82,39 @@ public final class TimelineSearch implements UnknownTimelines {
         CompletionStage<Leftovers> all = CompletableFuture.completedStage(Leftovers.NONE);
         for (List<TimelineId> some :
                 deleted.stream().gather(Gatherers.windowFixed(MOST_LISTED)).toList()) {
-            all = all.thenCompose(
-                    before -> ask(BucketService.Left.class, replyTo -> new BucketService.FindLeft(some, replyTo))
-                            .thenApply(answer -> before.and(answer.leftovers())));
+            all = all.thenCompose(before -> leftForAll(some).thenApply(before::and));
         }
         return all;
+    }
+
+    /** Each Pageserver ends its own uploads before it lists the bucket. The answer with the most leftovers counts. */
+    private CompletionStage<Leftovers> leftForAll(List<TimelineId> ids) {
+        return services().thenCompose(listing -> {
+            Set<ActorRef<Command>> all = listing.getAllServiceInstances(BucketService.KEY);
+            if (all.isEmpty() || !listing.getServiceInstances(BucketService.KEY).containsAll(all)) {
+                throw unconfirmed();
+            }
+            return all.stream()
+                    .map(service -> left(service, ids))
+                    .reduce((one, other) -> one.thenCombine(
+                            other, BinaryOperator.maxBy(Comparator.comparingInt(Leftovers::unfinished))))
+                    .orElseThrow();
+        });
+    }
+
+    private CompletionStage<Leftovers> left(ActorRef<Command> service, List<TimelineId> ids) {
+        return send(service, replyTo -> new BucketService.FindLeft(ids, replyTo))
+                .exceptionally(_ -> {
+                    throw unconfirmed();
+                })
+                .thenApply(answer -> expect(BucketService.Left.class, answer).leftovers());
+    }
+
+    private static Refused unconfirmed() {
+        return new Refused(
+                Kind.UNAVAILABLE,
+                "the databases are purged, but the receipt needs an answer from every Pageserver, of release 0.7.0 or"
+                        + " later: 'spg99 nodes' shows the nodes");
     }
 
     private CompletionStage<Timeline> requireUnknown(TimelineId id) {
@@ -122,23 +152,32 @@ public final class TimelineSearch implements UnknownTimelines {
     }
 
     private <T> CompletionStage<T> ask(Class<T> expected, Function<ActorRef<Answer>, Command> command) {
-        return service()
-                .thenCompose(service ->
-                        AskPattern.<Command, Answer>ask(service, command::apply, ANSWER_LIMIT, system.scheduler()))
-                .thenApply(answer -> switch (answer) {
-                    case BucketService.Refusal refusal -> throw new Refused(Kind.CONFLICT, refusal.reason());
-                    case BucketService.Failed failed ->
-                        throw new Refused(Kind.UNAVAILABLE, "a request to the bucket has failed: " + failed.reason());
-                    default -> expected.cast(answer);
-                });
+        return service().thenCompose(service -> send(service, command)).thenApply(answer -> expect(expected, answer));
+    }
+
+    private CompletionStage<Answer> send(ActorRef<Command> service, Function<ActorRef<Answer>, Command> command) {
+        return AskPattern.<Command, Answer>ask(service, command::apply, ANSWER_LIMIT, system.scheduler());
+    }
+
+    private static <T> T expect(Class<T> expected, Answer answer) {
+        return switch (answer) {
+            case BucketService.Refusal refusal -> throw new Refused(Kind.CONFLICT, refusal.reason());
+            case BucketService.Failed failed ->
+                throw new Refused(Kind.UNAVAILABLE, "a request to the bucket has failed: " + failed.reason());
+            default -> expected.cast(answer);
+        };
+    }
+
+    private CompletionStage<Receptionist.Listing> services() {
+        return AskPattern.<Receptionist.Command, Receptionist.Listing>ask(
+                system.receptionist(),
+                replyTo -> Receptionist.find(BucketService.KEY, replyTo),
+                ANSWER_LIMIT,
+                system.scheduler());
     }
 
     private CompletionStage<ActorRef<Command>> service() {
-        return AskPattern.<Receptionist.Command, Receptionist.Listing>ask(
-                        system.receptionist(),
-                        replyTo -> Receptionist.find(BucketService.KEY, replyTo),
-                        ANSWER_LIMIT,
-                        system.scheduler())
+        return services()
                 .thenApply(listing -> listing.getServiceInstances(BucketService.KEY).stream()
                         .findAny()
                         .orElseThrow(() -> new Refused(

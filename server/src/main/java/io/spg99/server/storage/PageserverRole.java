@@ -29,6 +29,7 @@ import io.spg99.pageserver.settings.PageserverSettings;
 import io.spg99.postgres.confinement.Confinement;
 import io.spg99.server.adoption.BucketService;
 import io.spg99.server.adoption.BucketTimelines;
+import io.spg99.server.adoption.UploadFence;
 import io.spg99.server.resource.GapWatch;
 import io.spg99.server.resource.NodeContext;
 import io.spg99.server.resource.NodeResources;
@@ -79,14 +80,15 @@ public final class PageserverRole {
                 .withRedoDeadline(config.getDuration("spg99.pageserver.redo-deadline"))
                 .withRetention(config.getDuration("spg99.pageserver.retention"))
                 .withConfinement(Confinement.of(config));
+        UploadFence bucket = new UploadFence(storage.objects(), SteadyClock.CLOCK);
         // A local directory needs no second copy on the same disk.
         Optional<PageCache> cache =
-                ObjectStorage.isLocal(config) ? Optional.empty() : Optional.of(startPageService(node, storage));
+                ObjectStorage.isLocal(config) ? Optional.empty() : Optional.of(startPageService(node, storage, bucket));
         Trash trash = new Trash(node.settings().postgres().resolve("seal-trash"), DIRECTORIES_IN_TRASH);
         node.resources().add(trash);
         trash.resume();
         ImageFiles images = new ImageFiles(storage.images(), Optional.of(trash));
-        ObjectStore objects = cache.isPresent() ? cache.get() : storage.objects();
+        ObjectStore objects = cache.isPresent() ? cache.get() : bucket;
         TlsIdentity identity = node.pki().internal(TlsIdentity.PAGESERVER);
         ReadThroughLibrary library =
                 ReadThroughLibrary.install(storage.binaries().platformLibraries());
@@ -131,7 +133,7 @@ public final class PageserverRole {
         SystemTimeline system = node.systemTimeline();
         TimelineDeletion deletion = new TimelineDeletion(system, collector, () -> gaps.at(clock.instant()));
         DatabaseInspector inspector = new DatabaseInspector(
-                storage.objects(),
+                bucket,
                 cache,
                 uploader,
                 new RepairServers(
@@ -163,7 +165,7 @@ public final class PageserverRole {
                 OnFailure.RESTART);
         node.spawn(
                 BucketService.create(
-                        new BucketTimelines(objects, system, storage.images(), deletion),
+                        new BucketTimelines(objects, bucket, system, storage.images(), deletion),
                         node.resources().blocking(NodeRole.PAGESERVER)),
                 "bucket-timelines",
                 OnFailure.RESTART);
@@ -185,11 +187,12 @@ public final class PageserverRole {
                 config.getBytes("spg99.safekeeper.max-wal") / 4);
     }
 
-    private static PageCache startPageService(NodeContext node, NodeResources.Storage storage) throws IOException {
+    private static PageCache startPageService(NodeContext node, NodeResources.Storage storage, ObjectStore bucket)
+            throws IOException {
         PageServices services = storage.pageServices();
         MeterRegistry meters = node.resources().meters();
         PageCache cache = new PageCache(
-                storage.objects(),
+                bucket,
                 node.settings().data().resolve("page-cache"),
                 node.config().getBytes("spg99.pageserver.cache-size"),
                 services.threads(),

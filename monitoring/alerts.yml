@@ -138,6 +138,14 @@ groups:
           summary: The cluster would not survive the loss of its largest compute node
           description: The databases that are in use would not fit on the other compute nodes.
           runbook_url: operations/alerts.md#spg99noroomforfailover
+      - alert: Spg99CpuShortage
+        expr: max by (job) (spg99_health_problems{kind="cpu_shortage"}) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: No compute node has CPU time left
+          description: Busy databases are held back, and no node can take one of them.
+          runbook_url: operations/alerts.md#spg99cpushortage
       # A catalog or database problem with a node has a cause, and so an alert on spg99_database_problems.
       - alert: Spg99CatalogDown
         expr: max by (job) (spg99_health_problems{kind="catalog", node=""}) > 0

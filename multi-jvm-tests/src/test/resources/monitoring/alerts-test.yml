@@ -209,6 +209,18 @@ tests:
 
   - interval: 1m
     input_series:
+      - series: 'spg99_health_problems{job="spg99", instance="db1", kind="cpu_shortage"}'
+        values: _x10 1+0x39 stale
+      - *up
+    promql_expr_test:
+      - {expr: *firing, eval_time: 9m}
+      - expr: *firing
+        eval_time: 10m
+        exp_samples: [{labels: '{alertname="Spg99CpuShortage", job="spg99"}', value: 1}]
+      - {expr: *firing, eval_time: 50m}
+
+  - interval: 1m
+    input_series:
       - series: 'spg99_health_problems{job="spg99", instance="db1", kind="catalog"}'
         values: _x10 1+0x39 stale
       - *up

@@ -2,6 +2,8 @@ package io.spg99.client.io;
 
 import io.spg99.base.text.Sizes;
 import java.lang.Character.UnicodeScript;
+import java.text.DecimalFormat;
+import java.text.DecimalFormatSymbols;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -49,6 +51,14 @@ public final class Cells {
         }
         if (field.equals("room") && value.isObject()) {
             return Sizes.format(value.number("left_bytes")) + " left";
+        }
+        if (field.equals("cpu") && value.isObject()) {
+            return "%d%% of %s%s"
+                    .formatted(
+                            Math.round(100 * value.number("load")),
+                            new DecimalFormat("0.##", DecimalFormatSymbols.getInstance(Locale.ROOT))
+                                    .format(value.number("cpus")),
+                            value.isTrue("shortage") ? " (short)" : "");
         }
         if (field.equals("max_wal_rate") || field.equals("wal_bytes_per_second")) {
             return Sizes.format(value.number()) + "/s";

@@ -1,5 +1,6 @@
 package io.spg99.compute.capacity;
 
+import io.spg99.base.thread.Delay;
 import io.spg99.base.time.ClusterClock;
 import java.time.Duration;
 import java.time.Instant;
@@ -17,6 +18,14 @@ public final class MemoryCharge {
 
     /** A Database actor does not stop a writer that was used more recently. */
     private static final Duration PAUSE = Duration.ofSeconds(1);
+
+    /** A writer that has come by a handoff stays this long, so that a shifting load sends none back and forth. */
+    private static final Duration STAY_AFTER_HANDOFF = Duration.ofMinutes(5);
+
+    /** A failed move costs a candidate and any standby, so the time until the next one doubles within these limits. */
+    private static final Duration FIRST_STAY = Duration.ofMinutes(10);
+
+    private static final Duration LONGEST_STAY = Duration.ofHours(4);
 
     private final MemoryLedger ledger;
 
@@ -45,6 +54,11 @@ public final class MemoryCharge {
 
     private Instant askedToSleep = Instant.MIN;
     private Instant askedToMove = Instant.MIN;
+
+    /** Until then, the writer does not move for CPU time. A lack of memory moves it all the same. */
+    private Instant staysUntil = Instant.MIN;
+
+    private int failedMoves;
 
     MemoryCharge(MemoryLedger ledger, Optional<String> tenant, MemoryNeed need, Urgency urgency, Instant since) {
         this.tenant = tenant;
@@ -87,6 +101,20 @@ public final class MemoryCharge {
     /** The server has become the writer or a replica of a tenant's database. */
     public void serves(MemoryRelief offered) {
         ledger.change(() -> relief = Optional.of(offered));
+    }
+
+    /** The server has become the writer in a handoff. */
+    public void tookOver(Instant now) {
+        ledger.change(() -> staysUntil = now.plus(STAY_AFTER_HANDOFF));
+    }
+
+    /** A move for CPU time has failed. It is harmless to call this again. */
+    public void stays(Instant now) {
+        ledger.change(() -> {
+            if (!isStaying(now)) {
+                staysUntil = now.plus(Delay.doubled(FIRST_STAY, LONGEST_STAY, ++failedMoves));
+            }
+        });
     }
 
     /** @param end ends the standby when another server needs its memory; empty once the standby takes over */
@@ -168,6 +196,14 @@ public final class MemoryCharge {
         return relief.filter(MemoryRelief::canMove).isPresent() && !isLeaving(now);
     }
 
+    boolean isStaying(Instant now) {
+        return staysUntil.isAfter(now) && !ClusterClock.isAhead(staysUntil, now.plus(LONGEST_STAY));
+    }
+
+    Optional<MovableWriter> describe(CapacitySettings settings) {
+        return relief.flatMap(writer -> writer.describe(Math.max(bytes(settings), settings.atStart(need))));
+    }
+
     Instant idleSince() {
         return lastUsed.orElseThrow();
     }
@@ -182,8 +218,8 @@ public final class MemoryCharge {
         return askedToMove;
     }
 
-    void askToMove(CapacitySettings settings, Instant now) {
+    void askToMove(CapacitySettings settings, Optional<String> target, Instant now) {
         askedToMove = now;
-        relief.orElseThrow().move(bytes(settings));
+        relief.orElseThrow().move(bytes(settings), target);
     }
 }

@@ -14,12 +14,13 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * Admits the servers of one node by its memory, and frees memory when the node is full. It is thread-safe and does not
  * block. It has no timer: it looks again at each change, and servers that wait call {@link #review}.
  */
-public final class MemoryLedger {
+public final class MemoryLedger implements WriterMoves {
 
     /** A writer that has not moved within this time is probably kept by its clients, so another one is asked. */
     private static final Duration MOVE_LIMIT = Duration.ofSeconds(30);
@@ -315,6 +316,37 @@ public final class MemoryLedger {
                         .map(writer -> new Move(writer, now.plus(MOVE_LIMIT))));
         move.map(Move::writer)
                 .filter(writer -> writer.isMovable(now) && writer.askedToMove().isBefore(now.minus(MOVE_REPEAT)))
-                .ifPresent(writer -> writer.askToMove(settings, now));
+                .ifPresent(writer -> writer.askToMove(settings, Optional.empty(), now));
+    }
+
+    @Override
+    public synchronized List<MovableWriter> movable() {
+        return movableForCpu()
+                .flatMap(writer -> writer.describe(settings).stream())
+                .toList();
+    }
+
+    @Override
+    public synchronized boolean askToMove(String databaseId, String node) {
+        Optional<MemoryCharge> writer = movableForCpu(databaseId);
+        writer.ifPresent(found -> found.askToMove(settings, Optional.of(node), clock.instant()));
+        return writer.isPresent();
+    }
+
+    @Override
+    public synchronized void letStay(String databaseId) {
+        movableForCpu(databaseId).ifPresent(writer -> writer.stays(clock.instant()));
+    }
+
+    private Optional<MemoryCharge> movableForCpu(String databaseId) {
+        return movableForCpu()
+                .filter(writer -> writer.database().equals(Optional.of(databaseId)))
+                .findAny();
+    }
+
+    /** A node runs one move at a time, and one for memory comes first. */
+    private Stream<MemoryCharge> movableForCpu() {
+        Instant now = clock.instant();
+        return admitted.stream().filter(charge -> move.isEmpty() && charge.isMovable(now) && !charge.isStaying(now));
     }
 }

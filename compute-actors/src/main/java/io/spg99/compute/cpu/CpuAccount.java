@@ -87,6 +87,14 @@ final class CpuAccount {
         return reason;
     }
 
+    double size() {
+        return owner.size();
+    }
+
+    long usedNanos() {
+        return report.used();
+    }
+
     Duration withheld() {
         return withheld;
     }

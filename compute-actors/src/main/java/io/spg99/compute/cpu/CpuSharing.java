@@ -19,7 +19,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Limits the CPU time of a node's busy servers while other databases are in use. One thread reads what the servers report,
- * and writes what {@link CpuDivision} decides. Nothing is limited before {@link #start}. It is thread-safe.
+ * and writes what {@link CpuDivision} decides. It also measures the node's load. Nothing is limited or measured
+ * before {@link #start}. It is thread-safe.
  */
 public final class CpuSharing implements AutoCloseable {
 
@@ -39,9 +40,11 @@ public final class CpuSharing implements AutoCloseable {
     /** When each database began to start, for as long as that counts as use. */
     private final Map<String, Long> starts = new ConcurrentHashMap<>();
 
+    private final CpuLoadMeter meter = new CpuLoadMeter();
     private final Semaphore due = new Semaphore(0);
     private volatile BooleanSupplier usedElsewhere = () -> false;
     private volatile boolean running;
+    private volatile boolean limits = true;
 
     /** Only a round forgets a start, so none is remembered on a node that makes no rounds. */
     private volatile boolean hasRounds;
@@ -65,7 +68,9 @@ public final class CpuSharing implements AutoCloseable {
         this.root = root;
     }
 
-    public void start() {
+    /** @param withLimits if false, the load is only measured */
+    public void start(boolean withLimits) {
+        limits = withLimits;
         running = true;
         Thread.ofPlatform().daemon().name("cpu-sharing").start(this::run);
     }
@@ -85,7 +90,7 @@ public final class CpuSharing implements AutoCloseable {
 
     /** Whether more than one database that depends on this node's CPUs is in use. Does not block. */
     public boolean isShared() {
-        return hasSeveralInUse || (running && usedElsewhere.getAsBoolean());
+        return hasSeveralInUse || (running && limits && usedElsewhere.getAsBoolean());
     }
 
     /** Makes busy servers give way at once. Does not block. */
@@ -129,6 +134,16 @@ public final class CpuSharing implements AutoCloseable {
                 .orElse(Duration.ZERO);
     }
 
+    /** It is empty for the first seconds. */
+    public Optional<CpuLoad> load() {
+        return meter.load();
+    }
+
+    /** Returns the server's part of the {@link #load}, in CPUs. Does not block. */
+    public double wantedBy(Path pgdata) {
+        return Optional.ofNullable(accounts.get(pgdata)).map(meter::wantedBy).orElse(0.0);
+    }
+
     /** The limits end by themselves. */
     @Override
     public void close() {
@@ -161,24 +176,33 @@ public final class CpuSharing implements AutoCloseable {
     }
 
     void divide(long now) throws IOException {
-        hasRounds = true;
         Map<CpuAccount, CpuDivision.Claim> inUse = new HashMap<>();
         for (CpuAccount account : accounts.values()) {
             tryOn(() -> account.read(now, machine.count()).ifPresent(claim -> inUse.put(account, claim)));
         }
+        if (limits) {
+            limit(inUse, now);
+        }
+        if (meter.isDue(now)) {
+            meter.add(now, MachineCpus.read(root), accounts.values());
+        }
+    }
+
+    private void limit(Map<CpuAccount, CpuDivision.Claim> inUse, long now) throws IOException {
+        hasRounds = true;
         List<CpuDivision.Claim> claims = withStarts(List.copyOf(inUse.values()), now);
         hasLightUse = claims.stream().anyMatch(claim -> !claim.waits() && claim.used() < CpuDivision.LIGHT);
         hasSeveralInUse =
                 claims.stream().map(CpuDivision.Claim::databaseId).distinct().count() > 1;
         busy = claims.stream().anyMatch(CpuDivision.Claim::waits)
                 || claims.stream().mapToDouble(CpuDivision.Claim::used).sum() >= CpuDivision.LIGHT;
-        Map<CpuDivision.Claim, Double> limits = Map.of();
+        Map<CpuDivision.Claim, Double> shares = Map.of();
         if (busy) {
             readMachine(now);
-            limits = CpuDivision.limits(claims, machine.count(), machineUse.cpus(), usedElsewhere.getAsBoolean());
+            shares = CpuDivision.limits(claims, machine.count(), machineUse.cpus(), usedElsewhere.getAsBoolean());
         }
         for (CpuAccount account : accounts.values()) {
-            double limit = inUse.containsKey(account) ? limits.getOrDefault(inUse.get(account), 0.0) : 0;
+            double limit = inUse.containsKey(account) ? shares.getOrDefault(inUse.get(account), 0.0) : 0;
             tryOn(() -> account.limitTo(limit));
         }
     }

@@ -211,6 +211,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             case GenerationCommand.Checkpoint checkpoint -> monitor.onCheckpointWanted();
             case GenerationCommand.SetLimits set -> limits.set(set.limits());
             case GenerationCommand.LastUsed used -> memory.onLastUsed(used.when());
+            case GenerationCommand.Stay stay -> memory.onStay();
             case GenerationCommand.CustomerWaits waits -> admission.raise();
             case GenerationCommand.Attend attend -> monitor.sampleOften();
             case GenerationCommand.Probe probe -> probes.onRequest();

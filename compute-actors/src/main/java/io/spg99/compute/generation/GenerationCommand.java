@@ -93,6 +93,11 @@ public sealed interface GenerationCommand extends ComputeMessage {
      */
     record LastUsed(Optional<Instant> when) implements GenerationCommand {}
 
+    /** Refuses or ends the move of a {@link GenerationEvent.MoveWanted} that names a target. No answer. */
+    enum Stay implements GenerationCommand {
+        INSTANCE
+    }
+
     /**
      * Prove that the writer could commit. Answer: {@link GenerationEvent.Probed} when the probe has
      * passed, and at once if an earlier probe is still running.

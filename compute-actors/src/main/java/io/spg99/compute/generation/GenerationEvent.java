@@ -17,6 +17,7 @@ import io.spg99.storage.safekeeper.WriterAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 
 /** What a generation reports to its owner. */
@@ -42,11 +43,16 @@ public sealed interface GenerationEvent extends ComputeMessage {
     record SleepWanted(int generation) implements GenerationEvent {}
 
     /**
-     * The servers of the writer's node have outgrown it. The node repeats this while it wants the writer to move.
+     * The writer's node lacks memory or CPU time. It repeats this while it wants the writer to move.
      *
      * @param bytes the memory that the writer is charged
+     * @param target the name of the node that has CPU time for it; empty if the node lacks memory
      */
-    record MoveWanted(int generation, long bytes) implements GenerationEvent {}
+    record MoveWanted(int generation, long bytes, Optional<String> target) implements GenerationEvent {
+        public MoveWanted {
+            target = Objects.requireNonNullElse(target, Optional.empty());
+        }
+    }
 
     /**
      * PostgreSQL ended recovery on its TLI and takes connections: the Safekeepers may attach.
@@ -79,8 +85,15 @@ public sealed interface GenerationEvent extends ComputeMessage {
      * The preparation for a HandOver has ended. If it has failed, the HandOver only takes longer.
      *
      * @param oldestTransaction the age of the oldest client transaction; empty if there is none, or if it is not known
+     * @param mayLose whether a handoff would empty an unlogged table or end a consumer's connection, or that is not known
      */
-    record HandOverPrepared(int generation, Optional<Duration> oldestTransaction) implements GenerationEvent {}
+    record HandOverPrepared(int generation, Optional<Duration> oldestTransaction, boolean mayLose)
+            implements GenerationEvent {
+
+        public HandOverPrepared(int generation, Optional<Duration> oldestTransaction) {
+            this(generation, oldestTransaction, false);
+        }
+    }
 
     /**
      * Answers HandOver. Either two Safekeepers have every commit, and anything that PostgreSQL still writes is

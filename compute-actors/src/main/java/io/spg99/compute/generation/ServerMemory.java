@@ -4,8 +4,10 @@ import io.spg99.compute.capacity.MemoryCharge;
 import io.spg99.compute.capacity.MemoryLedger;
 import io.spg99.compute.capacity.MemoryNeed;
 import io.spg99.compute.capacity.MemoryRelief;
+import io.spg99.compute.capacity.MovableWriter;
 import io.spg99.compute.capacity.Urgency;
 import io.spg99.compute.generation.InternalCommand.Timer;
+import io.spg99.compute.image.ImageKeys;
 import io.spg99.compute.server.ServerUsage;
 import io.spg99.compute.spec.GenerationSpec;
 import java.time.Duration;
@@ -78,8 +80,15 @@ final class ServerMemory implements MemoryRelief {
     void onServing() {
         if (urgency != Urgency.ALWAYS) {
             needed = true;
+            if (context.spec().prepareOnly() && !context.spec().standby()) {
+                charge.tookOver(context.now());
+            }
             charge.serves(this);
         }
+    }
+
+    void onStay() {
+        charge.stays(context.now());
     }
 
     void onSampled(ServerUsage usage) {
@@ -120,7 +129,14 @@ final class ServerMemory implements MemoryRelief {
     }
 
     @Override
-    public void move(long bytes) {
-        context.owner().tell(new GenerationEvent.MoveWanted(context.spec().generation(), bytes));
+    public void move(long bytes, Optional<String> target) {
+        context.owner().tell(new GenerationEvent.MoveWanted(context.spec().generation(), bytes, target));
+    }
+
+    @Override
+    public Optional<MovableWriter> describe(long bytes) {
+        GenerationSpec spec = context.spec();
+        double cpus = context.node().cpu().wantedBy(context.node().files().run().pgdata(spec));
+        return Optional.of(new MovableWriter(spec.databaseId(), ImageKeys.buildOf(spec.image()), cpus, bytes));
     }
 }

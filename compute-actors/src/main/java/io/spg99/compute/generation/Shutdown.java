@@ -193,13 +193,15 @@ final class Shutdown {
     void onFinalCommitPrepared(FinalCommit prepared) {
         finalCommit = Optional.of(prepared);
         if (!context.isEnding()) {
-            context.owner().tell(new GenerationEvent.HandOverPrepared(spec.generation(), prepared.oldestTransaction()));
+            context.owner()
+                    .tell(new GenerationEvent.HandOverPrepared(
+                            spec.generation(), prepared.oldestTransaction(), prepared.loses()));
         }
     }
 
     void onPrepareHandOverFailed(String reason) {
         context.log().info("cannot prepare the writer for a handoff: reason={}", reason);
-        context.owner().tell(new GenerationEvent.HandOverPrepared(spec.generation(), Optional.empty()));
+        context.owner().tell(new GenerationEvent.HandOverPrepared(spec.generation(), Optional.empty(), true));
     }
 
     void expectSuccessor() {

@@ -2,6 +2,7 @@ package io.spg99.compute.placement;
 
 import io.spg99.compute.capacity.MemoryLedger;
 import io.spg99.compute.capacity.Room;
+import io.spg99.compute.cpu.CpuLoad;
 import java.util.Optional;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -36,6 +37,16 @@ public interface PeerNodes {
 
     /** Returns what another node has last reported of its memory. */
     default Optional<Room> room(Address node) {
+        return Optional.empty();
+    }
+
+    /** Returns this node's load, if databases are placed by that. */
+    default Optional<CpuLoad> cpuHere() {
+        return Optional.empty();
+    }
+
+    /** Returns what another node has last reported of its load, if databases are placed by that. */
+    default Optional<CpuLoad> cpu(Address node) {
         return Optional.empty();
     }
 

@@ -2,6 +2,7 @@ package io.spg99.compute.placement;
 
 import io.spg99.compute.capacity.MemoryLedger;
 import io.spg99.compute.capacity.Urgency;
+import io.spg99.compute.cpu.CpuLoad;
 import io.spg99.compute.generation.GenerationCommand;
 import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.compute.image.ImageKeys;
@@ -40,10 +41,12 @@ import org.jspecify.annotations.Nullable;
  * Chooses the node of each generation of this node's Database actors: this one, or another one with a
  * {@link GenerationHost}. A wake goes to the node that has kept its directory, if it fits there. Otherwise it stays here
  * if it fits, because that is fastest, and else goes where most memory is left. If it fails again and again, for example
- * because this node's disk is full, the other nodes have their turn.
+ * because this node's disk is full, the other nodes have their turn. A wake avoids a node that is short of CPU time, if
+ * another one has both that and free memory.
  *
- * <p>A candidate goes to a node that has memory for it. It prefers a node that no earlier candidate of the same writer
- * has failed on, then one that is not the writer's, then the one with the fewest generations of this node's actors.
+ * <p>A candidate goes to a node that has memory for it. It prefers the node that was {@linkplain #claim claimed}, then
+ * one that no earlier candidate of the same writer has failed on. It then prefers another node than the writer's, unless
+ * that is short of CPU time, and then the one with the fewest generations of this node's actors.
  * A profile goes to a node that is smaller than itself only if no node is larger. Any thread may call this class.
  *
  * <p>A database's standby goes to the best {@link StandbySite} that has memory for it. If standbys fail there again and
@@ -92,6 +95,9 @@ public final class Placement
 
     /** The nodes that each running writer's candidates have used. */
     private final Map<Run, List<Place>> tried = new ConcurrentHashMap<>();
+
+    /** The node that was claimed for a running writer's next candidate. */
+    private final Map<Run, Place> destinations = new ConcurrentHashMap<>();
 
     /** The other node on which a database's generation has just ended. That node may still keep its memory for the next writer. */
     private final Map<String, Departure> departures = new ConcurrentHashMap<>();
@@ -195,6 +201,35 @@ public final class Placement
         Optional<Place> best = roomiest(others, bytes, Urgency.WAKE);
         best.ifPresent(place -> hints.claim(databaseId, place.elsewhere(), bytes));
         return best.isPresent();
+    }
+
+    @Override
+    public synchronized boolean claim(
+            Destination destination, String databaseId, int writer, String image, ServerProfile profile) {
+        hints.forgetClaim(databaseId);
+        Run run = new Run(databaseId, writer);
+        Place writers = running.getOrDefault(run, Place.HERE);
+        long bytes = Math.max(destination.bytes(), hints.atStart(profile));
+        List<Place> forStandby = forStandbyOf(databaseId, image, profile);
+        Optional<Place> target = trusted(databaseId, largeEnough(usable(image), profile), 1).stream()
+                .filter(place -> !place.equals(writers) && isOpen(place) && isNamed(place, destination.node()))
+                .filter(place -> hints.fit(place.elsewhere(), bytes, Urgency.GROWTH) != Fit.NO)
+                .filter(place -> !destination.withStandby()
+                        || StandbySite.SAFEST_FIRST.compare(bestSite(forStandby, place), bestSite(forStandby, writers))
+                                <= 0)
+                .findAny();
+        target.ifPresent(place -> {
+            hints.claim(databaseId, place.elsewhere(), bytes);
+            destinations.put(run, place);
+        });
+        return target.isPresent();
+    }
+
+    private boolean isNamed(Place place, Optional<String> name) {
+        return place.host()
+                .map(host ->
+                        name.isPresent() && name.equals(peers.name(host.path().address())))
+                .orElseGet(name::isEmpty);
     }
 
     @Override
@@ -321,7 +356,34 @@ public final class Placement
                         || fits(trusted, bytes, spec.urgency()).values().stream()
                                 .anyMatch(fit -> fit != Fit.NO));
         List<Place> usable = othersWillDo ? trusted : all;
-        return withDirectory(spec, usable).orElseGet(() -> forWake(spec, usable));
+        Place best = withDirectory(spec, usable).orElseGet(() -> forWake(spec, usable));
+        // A lost writer's memory is kept on its node, and after a failure the nodes take turns.
+        boolean avoids =
+                isShort(best) && spec.urgency() == Urgency.WAKE && spec.failures() == 0 && !alwaysFits.test(spec);
+        return avoids ? withCpuTime(spec, usable).orElse(best) : best;
+    }
+
+    /** All nodes would choose the idlest one from the same reports, so different databases choose different ones. */
+    private Optional<Place> withCpuTime(GenerationSpec spec, List<Place> usable) {
+        long bytes = hints.atStart(spec.profile());
+        List<Place> roomy = usable.stream()
+                .filter(place -> hasFreeMemory(
+                        hints.fit(place.host().map(host -> host.path().address()), bytes, spec.urgency())))
+                .filter(place ->
+                        cpuOf(place).filter(cpu -> cpu.share() < CpuLoad.ROOMY).isPresent())
+                .toList();
+        if (roomy.isEmpty() || roomy.contains(Place.HERE)) {
+            return Optional.of(Place.HERE).filter(roomy::contains);
+        }
+        return Optional.of(roomy.get(Math.floorMod(spec.databaseId().hashCode(), roomy.size())));
+    }
+
+    private boolean isShort(Place place) {
+        return cpuOf(place).filter(CpuLoad::shortage).isPresent();
+    }
+
+    private Optional<CpuLoad> cpuOf(Place place) {
+        return place.host().map(host -> peers.cpu(host.path().address())).orElseGet(peers::cpuHere);
     }
 
     /** A start that has failed there has used the directory up. */
@@ -403,13 +465,21 @@ public final class Placement
 
     private Comparator<Place> safestFirst(String databaseId, int writer) {
         Place writers = running.getOrDefault(new Run(databaseId, writer), Place.HERE);
-        Optional<String> zone = zones.apply(writers.elsewhere());
-        return Comparator.comparing(
-                place -> new StandbySite(
-                        place.equals(writers),
-                        place.equals(Place.HERE),
-                        StandbySite.mayShareZone(zone, zones.apply(place.elsewhere()))),
-                StandbySite.SAFEST_FIRST);
+        return Comparator.comparing(place -> site(place, writers), StandbySite.SAFEST_FIRST);
+    }
+
+    private StandbySite site(Place standbys, Place writers) {
+        return new StandbySite(
+                standbys.equals(writers),
+                standbys.equals(Place.HERE),
+                StandbySite.mayShareZone(zones.apply(writers.elsewhere()), zones.apply(standbys.elsewhere())));
+    }
+
+    private StandbySite bestSite(List<Place> among, Place writers) {
+        return among.stream()
+                .map(place -> site(place, writers))
+                .min(StandbySite.SAFEST_FIRST)
+                .orElseThrow();
     }
 
     private Place forCandidate(GenerationSpec spec) {
@@ -418,10 +488,13 @@ public final class Placement
         Run writer = new Run(spec.databaseId(), spec.writer().getAsInt());
         Place writers = running.getOrDefault(writer, Place.HERE);
         List<Place> before = tried.computeIfAbsent(writer, key -> new CopyOnWriteArrayList<>());
+        Place claimed = destinations.remove(writer);
         Place best = Collections.min(
                 usable,
                 Comparator.comparing((Place place) -> fits.get(place) == Fit.NO)
+                        .thenComparing(place -> !place.equals(claimed))
                         .thenComparingInt(place -> Collections.frequency(before, place))
+                        .thenComparing(place -> !place.equals(writers) && isShort(place))
                         .thenComparing(place -> place.equals(writers))
                         .thenComparing(place -> fits.get(place) == Fit.SOON)
                         .thenComparingInt(place -> Collections.frequency(running.values(), place)));
@@ -503,6 +576,7 @@ public final class Placement
                         .filter(place -> place.elsewhere().isPresent())
                         .ifPresent(place -> departures.put(run.databaseId(), new Departure(place, System.nanoTime())));
                 tried.remove(run);
+                destinations.remove(run);
             }
             return target.apply(context, signal);
         }

@@ -38,6 +38,20 @@ public interface Relocation {
     }
 
     /**
+     * A node that has invited a writer.
+     *
+     * @param node its name; empty for this node
+     * @param bytes the memory that the writer is charged
+     * @param withStandby whether the database needs a node for its standby too
+     */
+    record Destination(Optional<String> node, long bytes, boolean withStandby) {}
+
+    /** Returns true if the writer may go to this node, and then sends its next candidate there. */
+    default boolean claim(Destination destination, String databaseId, int writer, String image, ServerProfile profile) {
+        return false;
+    }
+
+    /**
      * Returns true if a node with room for the standby is less likely to be lost together with the writer than its
      * current node.
      */

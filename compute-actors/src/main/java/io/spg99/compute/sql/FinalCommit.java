@@ -16,8 +16,10 @@ import org.slf4j.LoggerFactory;
  * connection is opened, and its backend's caches are filled, in advance. Every method blocks.
  *
  * @param oldestTransaction the age of the oldest client transaction when the connection was opened; empty if none ran
+ * @param loses whether the database then had an unlogged table or a consumer of changes, which no handoff keeps
  */
-public record FinalCommit(Connection connection, SequenceValues sequences, Optional<Duration> oldestTransaction)
+public record FinalCommit(
+        Connection connection, SequenceValues sequences, Optional<Duration> oldestTransaction, boolean loses)
         implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(FinalCommit.class);
@@ -35,6 +37,10 @@ public record FinalCommit(Connection connection, SequenceValues sequences, Optio
             WHERE usename IS DISTINCT FROM SESSION_USER
                 AND (wait_event IS DISTINCT FROM 'SnapshotLag' OR backend_xid IS NOT NULL OR backend_xmin IS NOT NULL)""";
 
+    private static final String LOSES = """
+            SELECT FROM pg_class WHERE relpersistence = 'u' AND relkind IN ('r', 'S')
+            UNION ALL SELECT FROM pg_stat_activity WHERE backend_type = 'walsender' AND datid IS NOT NULL LIMIT 1""";
+
     /** This commit waits for two Safekeepers. They then have all earlier WAL, including asynchronous commits. */
     private static final String LAST =
             "SET synchronous_commit = on; SELECT pg_logical_emit_message(true, 'spg99', 'the end')";
@@ -45,13 +51,18 @@ public record FinalCommit(Connection connection, SequenceValues sequences, Optio
         try (Statement statement = connection.createStatement()) {
             SequenceValues sequences = new SequenceValues(connection, pgdata);
             sequences.prepare();
+            boolean loses;
+            try (ResultSet row = statement.executeQuery(LOSES)) {
+                loses = row.next();
+            }
             try (ResultSet row = statement.executeQuery(OLDEST_TRANSACTION)) {
                 row.next();
                 long millis = row.getLong(1);
                 return new FinalCommit(
                         connection,
                         sequences,
-                        row.wasNull() ? Optional.empty() : Optional.of(Duration.ofMillis(millis)));
+                        row.wasNull() ? Optional.empty() : Optional.of(Duration.ofMillis(millis)),
+                        loses);
             }
         } catch (SQLException | RuntimeException e) {
             connection.close();

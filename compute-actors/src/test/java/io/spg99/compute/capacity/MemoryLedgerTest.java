@@ -58,12 +58,53 @@ class MemoryLedgerTest {
             }
 
             @Override
-            public void move(long bytes) {
-                asked.add("move " + name + " " + bytes / MIB);
+            public void move(long bytes, Optional<String> target) {
+                asked.add("move " + name + " " + bytes / MIB
+                        + target.map(node -> " to " + node).orElse(""));
+            }
+
+            @Override
+            public Optional<MovableWriter> describe(long bytes) {
+                return Optional.of(new MovableWriter(name, Optional.empty(), 1, bytes));
             }
         });
         use(charge, mebibytes);
         return charge;
+    }
+
+    private List<String> movable() {
+        return ledger.movable().stream().map(MovableWriter::databaseId).toList();
+    }
+
+    @Test
+    void aWriterMovesForCpuTimeNeitherSoonAfterAHandoff_norSoonAfterAFailedMove() {
+        MemoryCharge busy = writer("busy", 200);
+        writer("new", 100).tookOver(now);
+        assertEquals(List.of("busy"), movable());
+        assertTrue(ledger.askToMove("busy", "db2"));
+        assertEquals(List.of("move busy 200 to db2"), asked);
+
+        busy.stays(now);
+        assertFalse(ledger.askToMove("busy", "db2"));
+        ledger.letStay("busy");
+        pass(Duration.ofMinutes(9));
+        assertEquals(List.of("new"), movable());
+        pass(Duration.ofMinutes(1));
+        assertEquals(List.of("busy", "new"), movable());
+
+        ledger.letStay("busy");
+        pass(Duration.ofMinutes(19));
+        assertEquals(List.of("new"), movable());
+    }
+
+    @Test
+    void whileAWriterMovesForMemory_noneMovesForCpuTime() {
+        MemoryCharge large = writer("large", 200);
+        writer("small", 100);
+
+        use(large, 850);
+
+        assertEquals(List.of(), movable());
     }
 
     private static void use(MemoryCharge charge, long mebibytes) {

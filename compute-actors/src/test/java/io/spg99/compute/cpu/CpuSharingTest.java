@@ -35,6 +35,7 @@ class CpuSharingTest {
     private Path loud;
     private Path quiet;
     private long now;
+    private long busyTicks = 1;
 
     @BeforeEach
     void addServers() throws IOException {
@@ -77,6 +78,9 @@ class CpuSharingTest {
             double limit = limitOf(loud);
             raise(loud, USED, (long) (SECOND * (limit == 0 ? 2 : limit)));
             raise(loud, WAITED, limit == 0 ? 0 : 19 * SECOND);
+            busyTicks += (long) (100 * (limit == 0 ? 2 : limit));
+            Files.writeString(
+                    root.resolve("proc/stat"), "cpu0 %d 0 0 0 0 0 0\ncpu1 1 0 0 0 0 0 0\n".formatted(busyTicks));
             now += SECOND;
             sharing.divide(now);
         }
@@ -129,6 +133,33 @@ class CpuSharingTest {
 
         passSeconds((int) CpuAccount.IN_USE_FOR.toSeconds());
         assertEquals(0, limitOf(loud));
+    }
+
+    @Test
+    void aNodeIsShortAfterAWholePeriodOfHighLoad_inWhichWithheldTimeCounts() throws IOException {
+        for (int second = 0; second < CpuLoad.PERIOD.toSeconds(); second++) {
+            raise(quiet, ACTIVE, 1);
+            passSeconds(1);
+            assertFalse(sharing.load().filter(CpuLoad::shortage).isPresent());
+        }
+
+        passSeconds(1);
+
+        assertEquals(1, limitOf(loud), 0.1);
+        CpuLoad load = sharing.load().orElseThrow();
+        assertTrue(load.shortage());
+        assertEquals(1, load.share(), 0.05);
+        assertEquals(2, sharing.wantedBy(loud), 0.1);
+        assertEquals(0, sharing.wantedBy(quiet));
+    }
+
+    @Test
+    void aMachineThatOnlyOtherWorkKeepsBusyIsNotShort() throws IOException {
+        sharing.remove(loud);
+
+        passSeconds(30);
+
+        assertEquals(Optional.of(new CpuLoad(2, 2, 0, 0, false)), sharing.load());
     }
 
     /** Only a round forgets a start, so a node that does not share its CPUs would keep them all. */

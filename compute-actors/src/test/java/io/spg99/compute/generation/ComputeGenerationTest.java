@@ -87,7 +87,10 @@ class ComputeGenerationTest {
         try (Connection client = database.connect(serving.writer())) {
             run(client, "CREATE TABLE ledger (n int)");
             writer.actor.tell(GenerationCommand.PrepareHandOver.INSTANCE);
-            writer.await(GenerationEvent.HandOverPrepared.class);
+            assertFalse(writer.await(GenerationEvent.HandOverPrepared.class).mayLose());
+            run(client, "SET spg99.durable_unlogged_tables = off; CREATE UNLOGGED TABLE staging (n int)");
+            writer.actor.tell(GenerationCommand.PrepareHandOver.INSTANCE);
+            assertTrue(writer.await(GenerationEvent.HandOverPrepared.class).mayLose());
             run(client, "SET synchronous_commit = off");
             run(client, "INSERT INTO ledger SELECT generate_series(1, 1000)");
             writer.actor.tell(GenerationCommand.HandOver.INSTANCE);

@@ -128,6 +128,7 @@ public class GenerationMessagesTest {
                 GenerationCommand.CustomerWaits.INSTANCE,
                 GenerationCommand.Attend.INSTANCE,
                 new GenerationCommand.LastUsed(Optional.of(Instant.EPOCH)),
+                GenerationCommand.Stay.INSTANCE,
                 GenerationCommand.Measure.INSTANCE,
                 new GenerationCommand.LoginsSaved(7, true),
                 new GenerationCommand.LookAtStatements(List.of("12.34")),
@@ -189,12 +190,13 @@ public class GenerationMessagesTest {
                                 Optional.empty(),
                                 List.of("job 4"))),
                 new GenerationEvent.SleepWanted(4),
-                new GenerationEvent.MoveWanted(4, 1L << 33),
+                new GenerationEvent.MoveWanted(4, 1L << 33, Optional.empty()),
+                new GenerationEvent.MoveWanted(4, 1, Optional.of("db2")),
                 new GenerationEvent.Accepting(4, new WriterAddress("10.0.0.1", 5432, "/run/spg99/db/4", false), false),
                 new GenerationEvent.Configured(4, 3, Map.of("image", Duration.ofNanos(1_234_567))),
                 new GenerationEvent.Followed(
                         4, END, Lsn.ZERO, Optional.of(new WriterAddress("10.0.0.1", 40_001, "/run/spg99", false))),
-                new GenerationEvent.HandOverPrepared(4, Optional.of(Duration.ofMillis(1500))),
+                new GenerationEvent.HandOverPrepared(4, Optional.of(Duration.ofMillis(1500)), true),
                 new GenerationEvent.HandedOver(4),
                 new GenerationEvent.Busy(4),
                 new GenerationEvent.Slots(

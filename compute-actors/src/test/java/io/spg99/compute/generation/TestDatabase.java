@@ -182,12 +182,13 @@ public final class TestDatabase {
         }
 
         /** Waits for an event, whatever was reported before. */
-        void await(Class<? extends GenerationEvent> wanted) {
-            owner.fishForMessage(
-                    HANG,
-                    event -> wanted.isInstance(event)
-                            ? FishingOutcomes.complete()
-                            : FishingOutcomes.continueAndIgnore());
+        <E extends GenerationEvent> E await(Class<E> wanted) {
+            return wanted.cast(owner.fishForMessage(
+                            HANG,
+                            event -> wanted.isInstance(event)
+                                    ? FishingOutcomes.complete()
+                                    : FishingOutcomes.continueAndIgnore())
+                    .getLast());
         }
 
         /** Stops in order; afterwards the database ends where the Safekeepers have it. */

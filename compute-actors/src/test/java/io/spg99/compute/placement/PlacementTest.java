@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.compute.capacity.Room;
+import io.spg99.compute.cpu.CpuLoad;
 import io.spg99.compute.generation.GenerationCommand;
 import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.compute.generation.GenerationMessagesTest;
@@ -18,6 +19,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.Address;
@@ -41,6 +43,8 @@ class PlacementTest {
     private final List<TestProbe<GenerationHost.Begin>> others = new ArrayList<>();
     private final AtomicBoolean openHere = new AtomicBoolean(true);
     private final AtomicBoolean othersAreFull = new AtomicBoolean();
+    private final AtomicReference<Optional<CpuLoad>> cpuHere = new AtomicReference<>(Optional.empty());
+    private final AtomicReference<Optional<CpuLoad>> cpuThere = new AtomicReference<>(Optional.empty());
     private final Placement placement = new Placement(
             this::beginHere,
             new PeerNodes() {
@@ -52,6 +56,21 @@ class PlacementTest {
                 @Override
                 public Optional<Room> room(Address node) {
                     return Optional.of(new Room(1L << 30, 1L << 30, 0, 0)).filter(any -> othersAreFull.get());
+                }
+
+                @Override
+                public Optional<CpuLoad> cpuHere() {
+                    return cpuHere.get();
+                }
+
+                @Override
+                public Optional<CpuLoad> cpu(Address node) {
+                    return cpuThere.get();
+                }
+
+                @Override
+                public Optional<String> name(Address node) {
+                    return Optional.of("there");
                 }
 
                 @Override
@@ -136,6 +155,79 @@ class PlacementTest {
         othersAreFull.set(true);
         start("kept", 4);
         expectHere(4);
+    }
+
+    private static Optional<CpuLoad> load(double share) {
+        return Optional.of(new CpuLoad(1, share, share, 0, share >= CpuLoad.SHORT));
+    }
+
+    @Test
+    void givenANodeThatIsShortOfCpuTime_whenADatabaseWakes_thenItGoesToOneThatIsKnownToHaveTimeAndMemory() {
+        nodes(1);
+        cpuHere.set(load(1));
+        start("beside an earlier release", 2);
+        expectHere(2);
+        cpuThere.set(load(0.9));
+        start("all short", 3);
+        expectHere(3);
+        cpuThere.set(load(0.1));
+        start("db", 4);
+        expectAt(others.getFirst(), 4);
+        othersAreFull.set(true);
+        start("no memory", 5);
+        expectHere(5);
+    }
+
+    @Test
+    void givenAnotherNodeThatIsShortOfCpuTime_thenNeitherAKeptDirectoryNorAChangeOfSizeLeadsThere() {
+        nodes(1);
+        cpuHere.set(load(0.1));
+        cpuThere.set(load(1));
+        start("kept", 2);
+        expectHere(2);
+        candidate("kept", 3, 2);
+        expectHere(3);
+    }
+
+    private boolean claimThere(boolean withStandby) {
+        GenerationSpec spec = GenerationMessagesTest.spec("db", 2, OptionalInt.empty(), 0);
+        return placement.claim(
+                new Relocation.Destination(Optional.of("there"), 1, withStandby),
+                "db",
+                2,
+                spec.image(),
+                spec.profile());
+    }
+
+    @Test
+    void givenAClaimedNode_thenTheCandidateGoesThere_butNoneIsClaimedOnWhichTheWriterHasHung() {
+        nodes(1);
+        start("db", 2);
+        expectHere(2);
+        candidate("db", 3, 2);
+        expectAt(others.getFirst(), 3);
+
+        assertTrue(claimThere(false));
+        candidate("db", 4, 2);
+        expectAt(others.getFirst(), 4);
+
+        placement.avoidNodeOf("db", 4);
+        assertFalse(claimThere(false));
+    }
+
+    @Test
+    void givenAStandby_thenANodeIsClaimedOnlyIfAThirdOneRemainsForIt() {
+        nodes(1);
+        assertFalse(claimThere(true));
+
+        kit.system()
+                .receptionist()
+                .tell(Receptionist.register(
+                        GenerationHost.KEY,
+                        kit.<GenerationHost.Begin>createTestProbe().getRef()));
+        awaitNodes(2);
+
+        assertTrue(claimThere(true));
     }
 
     @Test

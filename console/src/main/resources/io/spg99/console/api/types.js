@@ -407,6 +407,7 @@
  * @property {string | null} [zone]
  * @property {number | null} databases
  * @property {NodeRoom} [room]
+ * @property {{cpus: number, load: number, shortage: boolean}} [cpu] of a compute node; the load can exceed 1
  */
 
 /**

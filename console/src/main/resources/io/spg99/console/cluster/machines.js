@@ -49,7 +49,7 @@ export function machineView(node, { report, problems, isStale, isAlone, changed 
       ${node.drained && !node.state.startsWith('drain') ? html`<small class="tag temporary">${t('n_drained')}</small>` : nothing}
     </p>
     ${node.drain_obstacle ? html`<p class="problem">${t('drain_obstacle')} <span lang="en">${node.drain_obstacle}</span></p>` : nothing}
-    ${report && !isGone ? gaugesView(report, node.room, troubled) : html`<p class="hint">${t('no_report')}</p>`}
+    ${report && !isGone ? gaugesView(report, node, troubled) : html`<p class="hint">${t('no_report')}</p>`}
     ${factsView(node, isGone ? undefined : report, troubled, isStale)}
     ${mayManageNodes() ? actionsView(node, isAlone, changed) : nothing}
   </section>`;
@@ -73,14 +73,15 @@ function roomLeft({ left_bytes, size_bytes }) {
   return t('free_of', { free: size(left_bytes), total: size(size_bytes) });
 }
 
-/** @param {NodeReport} report @param {ClusterNode['room']} room @param {string[]} troubled the kinds of the node's problems */
-function gaugesView({ cpus, cpu_load: load, memory_bytes: memory, memory_used_bytes: used, disks }, room, troubled) {
+/** @param {NodeReport} report @param {ClusterNode} node @param {string[]} troubled the kinds of the node's problems */
+function gaugesView({ cpus: all, cpu_load: busy, memory_bytes: memory, memory_used_bytes: used, disks }, { room, cpu }, troubled) {
+  const { cpus, load, shortage } = cpu ?? { cpus: all, load: busy, shortage: false };
   const percent = new Intl.NumberFormat(language, { style: 'percent' }).format(load);
   /** @param {NodeReport['disks'][0]} disk */
   const usedShare = ({ free_bytes, total_bytes }) => 1 - free_bytes / total_bytes;
   const fullest = Math.max(...disks.map(usedShare));
   return html`<dl class="gauges">
-    ${gaugeView(t('cpu_load'), t('load_of', { percent, cpus: count(cpus) }), load)}
+    ${gaugeView(t('cpu_load'), t(shortage ? 'load_short' : 'load_of', { percent, cpus: count(cpus) }), load, shortage)}
     ${gaugeView(t('memory'), t('used_of', { used: size(used), total: size(memory) }), used / memory)}
     ${room ? gaugeView(t('room'), roomLeft(room), 1 - room.left_bytes / room.size_bytes) : nothing}
     ${disks.map((disk) =>

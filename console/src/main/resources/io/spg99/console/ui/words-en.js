@@ -89,6 +89,7 @@ export default {
   problem_cluster_full: 'Cluster full',
   problem_cluster_nearly_full: 'Cluster nearly full',
   problem_clock: 'Wrong clock',
+  problem_cpu_shortage: 'Short of CPU',
   problem_no_room_for_failover: 'No room for a failover',
   problem_catalog: 'The catalog does not answer',
   problem_shard_coordinator: 'The shard coordinator does not answer',

@@ -89,6 +89,7 @@ export default {
   problem_cluster_full: 'Кластер заполнен',
   problem_cluster_nearly_full: 'Кластер почти заполнен',
   problem_clock: 'Неверное время',
+  problem_cpu_shortage: 'Не хватает CPU',
   problem_no_room_for_failover: 'Нет места на случай сбоя узла',
   problem_catalog: 'Каталог не отвечает',
   problem_shard_coordinator: 'Координатор шардов не отвечает',

@@ -126,7 +126,10 @@ public interface ClusterNodes {
             String drainObstacle,
 
             @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable
-            NodeRoom room) {
+            NodeRoom room,
+
+            @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable
+            NodeCpu cpu) {
 
         public ClusterNode {
             roles = List.copyOf(roles);
@@ -134,12 +137,39 @@ public interface ClusterNodes {
 
         public ClusterNode withDrainObstacle(@Nullable String obstacle) {
             return new ClusterNode(
-                    name, address, roles, version, state, since, drained, databases, zone, obstacle, room);
+                    name, address, roles, version, state, since, drained, databases, zone, obstacle, room, cpu);
         }
 
         public ClusterNode withRoom(@Nullable NodeRoom reported) {
             return new ClusterNode(
-                    name, address, roles, version, state, since, drained, databases, zone, drainObstacle, reported);
+                    name,
+                    address,
+                    roles,
+                    version,
+                    state,
+                    since,
+                    drained,
+                    databases,
+                    zone,
+                    drainObstacle,
+                    reported,
+                    cpu);
+        }
+
+        public ClusterNode withCpu(@Nullable NodeCpu reported) {
+            return new ClusterNode(
+                    name,
+                    address,
+                    roles,
+                    version,
+                    state,
+                    since,
+                    drained,
+                    databases,
+                    zone,
+                    drainObstacle,
+                    room,
+                    reported);
         }
     }
 }

@@ -72,6 +72,7 @@ public interface Health {
         CLUSTER_FULL,
         CLUSTER_NEARLY_FULL,
         NO_ROOM_FOR_FAILOVER,
+        CPU_SHORTAGE,
         CLOCK,
         CATALOG,
         SHARD_COORDINATOR,

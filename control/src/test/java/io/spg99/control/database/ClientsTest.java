@@ -158,6 +158,7 @@ class ClientsTest {
                         null,
                         null,
                         null,
+                        null,
                         null));
         return new AwakeField(
                         services.catalog().subscribers(),

@@ -36,6 +36,7 @@ public final class TestServices {
             null,
             null,
             null,
+            null,
             null);
 
     private static final SecureRandom RANDOM = new SecureRandom();

@@ -31,7 +31,8 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
  * Moves databases off this compute node: all of them while it is drained, and sleeping ones while it is closed or has
  * more than its share. In each round it asks Database actors to get ready, and offers the shards in which all actors
  * are. {@link ShardAllocation} then moves those. Nothing moves while no other node takes databases.
- * A shard also stays while it has an awake database that no other node can run.
+ * A shard also stays while it has an awake database that no other node can run. Each round also takes a step
+ * of the moves for CPU time ({@link LoadReports}).
  */
 public final class Evacuation {
 
@@ -111,6 +112,7 @@ public final class Evacuation {
     private final ActorRef<GenerationHost.Request> host;
     private final Shards databases;
     private final NodeStates states;
+    private final LoadReports loads;
     private final ActorRef<NodeStateExchange.Message> exchange;
     private final ActorRef<Movable> answers;
 
@@ -152,6 +154,7 @@ public final class Evacuation {
         this.host = host;
         this.databases = databases;
         this.states = states;
+        this.loads = new LoadReports(name, states);
         this.exchange = Supervisor.spawnChild(
                 context, NodeStateExchange.create(states), "exchange", OnFailure.RESTART, Props.empty());
         this.answers = context.messageAdapter(Movable.class, Answered::new);
@@ -184,7 +187,8 @@ public final class Evacuation {
                             hosted,
                             states.ownBuilds(),
                             states.memoryHere().map(MemoryLedger::room),
-                            states.hasLightUseHere()),
+                            states.hasLightUseHere(),
+                            loads.own()),
                     null));
         }
         return Behaviors.same();
@@ -252,6 +256,7 @@ public final class Evacuation {
 
     private void onListed(Optional<Listing> local) {
         listing = false;
+        loads.onRound(mode == Intake.OPEN);
         states.keepWithoutRoomOnly(staying.keySet());
         timers.startSingleTimer(Timer.ROUND, mode instanceof Draining ? DRAIN_ROUND : QUIET_ROUND);
         boolean unmoved = local.filter(now -> now.size() == shards.size()).isPresent();

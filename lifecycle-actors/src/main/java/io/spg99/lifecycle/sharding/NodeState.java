@@ -1,10 +1,12 @@
 package io.spg99.lifecycle.sharding;
 
+import io.spg99.compute.balance.Balance;
 import io.spg99.compute.capacity.Room;
 import io.spg99.compute.placement.GenerationHost;
 import io.spg99.compute.placement.HostedRun;
 import io.spg99.lifecycle.LifecycleMessage;
 import java.util.Collection;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import org.apache.pekko.actor.Address;
@@ -21,6 +23,7 @@ import org.apache.pekko.actor.typed.ActorRef;
  * @param builds  the names of its PostgreSQL builds
  * @param room    its memory, if it counts that
  * @param hasLightUse whether one of its databases is in use and needs little CPU time
+ * @param load    empty from release 0.6.0, in a node's first seconds, and if it does not balance its load
  */
 public record NodeState(
         String name,
@@ -31,17 +34,19 @@ public record NodeState(
         Set<HostedRun> hosted,
         Set<String> builds,
         Optional<Room> room,
-        boolean hasLightUse)
+        boolean hasLightUse,
+        Optional<Balance.Report> load)
         implements LifecycleMessage {
 
     public NodeState {
         offered = Set.copyOf(offered);
         hosted = Set.copyOf(hosted);
         builds = Set.copyOf(builds);
+        load = Objects.requireNonNullElse(load, Optional.empty());
     }
 
     NodeState withHosted(Collection<HostedRun> runs) {
-        return new NodeState(name, host, open, shards, offered, Set.copyOf(runs), builds, room, hasLightUse);
+        return new NodeState(name, host, open, shards, offered, Set.copyOf(runs), builds, room, hasLightUse, load);
     }
 
     /** This is a local address on the node itself. */

@@ -1,7 +1,9 @@
 package io.spg99.lifecycle.sharding;
 
+import io.spg99.compute.balance.Balance;
 import io.spg99.compute.capacity.MemoryLedger;
 import io.spg99.compute.capacity.Room;
+import io.spg99.compute.cpu.CpuLoad;
 import io.spg99.compute.placement.GenerationHost;
 import io.spg99.compute.placement.HostedRun;
 import io.spg99.compute.placement.PeerNodes;
@@ -35,6 +37,9 @@ public final class NodeStates implements PeerNodes {
     private final Set<String> withoutRoom = ConcurrentHashMap.newKeySet();
 
     private volatile BooleanSupplier ownLightUse = () -> false;
+
+    /** Empty if this node does not place databases by their load. */
+    private volatile Optional<Supplier<Optional<CpuLoad>>> ownCpu = Optional.empty();
 
     /**
      * @param ownBuilds returns the names of this node's PostgreSQL builds, without blocking
@@ -72,6 +77,21 @@ public final class NodeStates implements PeerNodes {
     /** @param hasLightUse gives this node's {@link NodeState#hasLightUse}, without blocking */
     public void reportLightUse(BooleanSupplier hasLightUse) {
         ownLightUse = hasLightUse;
+    }
+
+    /** @param load gives this node's load, without blocking */
+    public void balanceBy(Supplier<Optional<CpuLoad>> load) {
+        ownCpu = Optional.of(load);
+    }
+
+    @Override
+    public Optional<CpuLoad> cpuHere() {
+        return ownCpu.flatMap(Supplier::get);
+    }
+
+    @Override
+    public Optional<CpuLoad> cpu(Address node) {
+        return ownCpu.flatMap(any -> of(node)).flatMap(NodeState::load).map(Balance.Report::cpu);
     }
 
     boolean hasLightUseHere() {

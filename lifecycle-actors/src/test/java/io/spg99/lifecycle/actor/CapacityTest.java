@@ -341,12 +341,12 @@ class CapacityTest {
     @Test
     void givenAnOutgrownNode_thenTheWriterMovesOnlyIfAnotherNodeHasRoom() {
         world.wake(2);
-        world.report(new GenerationEvent.MoveWanted(2, 1));
-        world.report(new GenerationEvent.MoveWanted(2, 1));
+        world.report(new GenerationEvent.MoveWanted(2, 1, Optional.empty()));
+        world.report(new GenerationEvent.MoveWanted(2, 1, Optional.empty()));
         assertEquals(0, count(DatabaseEvent.HandoffStarted.class));
 
         world.hasRoomElsewhere.set(true);
-        world.say(new GenerationEvent.MoveWanted(2, 1));
+        world.say(new GenerationEvent.MoveWanted(2, 1, Optional.empty()));
 
         assertEquals(
                 Profile.L1,

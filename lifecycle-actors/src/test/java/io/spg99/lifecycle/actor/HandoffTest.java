@@ -556,6 +556,94 @@ class HandoffTest {
         node.expectMessage(new Database.Movable(world.id, 2));
     }
 
+    private void askToMoveForCpu() {
+        world.report(new GenerationEvent.MoveWanted(2, 1, Optional.of("db2")));
+    }
+
+    private void prepareMoveForCpu() {
+        world.hasRoomElsewhere.set(true);
+        askToMoveForCpu();
+        prepare(3);
+    }
+
+    private String expectToStay() {
+        world.generation.expectMessage(GenerationCommand.Stay.INSTANCE);
+        return world.expectWritten(DatabaseEvent.HandoffAbandoned.class).reason();
+    }
+
+    @Test
+    void givenAShortageOfCpuTime_thenTheWriterMovesIfTheTargetSuitsIt_andNotAgainInTheCooldown() {
+        askToMoveForCpu();
+        world.generation.expectMessage(GenerationCommand.Stay.INSTANCE);
+
+        prepareMoveForCpu();
+        drained(freeze());
+        world.say(new GenerationEvent.HandedOver(2));
+        takeOver(3);
+        world.expectWritten(DatabaseEvent.HandoffCompleted.class);
+
+        world.say(new GenerationEvent.MoveWanted(3, 1, Optional.of("db1")));
+        world.generation.expectMessage(GenerationCommand.Stay.INSTANCE);
+    }
+
+    @Test
+    void givenAMoveForCpuTime_whenASessionIsPinned_thenItWaitsAsAChangeOfSizeDoes_andIsGivenUpAfterThreeFreezes() {
+        prepareMoveForCpu();
+        for (int attempt = 1; attempt <= 3; attempt++) {
+            PoolsCommand.Freeze freeze = freeze();
+            world.timePassesUntilItActs(Duration.ofMillis(500));
+            world.expectPools(PoolsCommand.Resume.class);
+            freeze.replyTo().tell(new FreezeEvent.Thawed(2, 0, 1));
+            world.expectPools(PoolsCommand.Resume.class);
+            if (attempt < 3) {
+                askToMoveForCpu();
+                world.timePasses(Duration.ofSeconds(attempt));
+                followed(3);
+                world.generation.expectMessage(GenerationCommand.PrepareHandOver.INSTANCE);
+            }
+        }
+
+        assertTrue(expectToStay().endsWith("pinned_sessions=1"));
+        world.generation.expectMessage(GenerationCommand.Kill.INSTANCE);
+    }
+
+    @Test
+    void givenAMoveForCpuTime_whenTheDatabaseWouldLoseSomething_thenItStaysWithoutAFreeze() {
+        prepareMoveForCpu();
+
+        world.say(new GenerationEvent.HandOverPrepared(2, Optional.empty(), true));
+
+        assertTrue(expectToStay().contains("unlogged table"));
+        assertTrue(world.written().stream().noneMatch(DatabaseEvent.FreezeStarted.class::isInstance));
+    }
+
+    @Test
+    void givenAMoveForCpuTime_whenItsCandidateFails_thenALateRequestStartsNoOtherOne() {
+        prepareMoveForCpu();
+        world.ended(3, "its node is lost");
+        expectToStay();
+        world.timePasses(Duration.ofSeconds(2));
+
+        askToMoveForCpu();
+
+        world.generation.expectMessage(GenerationCommand.Stay.INSTANCE);
+        world.awaitIdle();
+        assertEquals(3, world.started.getLast().generation());
+    }
+
+    @Test
+    void givenAMoveForCpuTime_whenADrainBegins_thenThatGetsACandidateOfItsOwn() {
+        prepareMoveForCpu();
+        askToMove(MoveKind.ACTOR, false);
+
+        followed(3);
+
+        world.generation.expectMessage(GenerationCommand.Stay.INSTANCE);
+        world.generation.expectMessage(GenerationCommand.Kill.INSTANCE);
+        world.timePassesUntilItActs(Duration.ofMillis(100));
+        await().until(() -> world.started.getLast().generation() == 4);
+    }
+
     @Test
     void givenNoNodeThatCouldRunIt_whenItIsToMove_thenItSaysSoAndBeginsNoHandoffUntilThereIsOne() {
         world.hasOpenNode.set(false);

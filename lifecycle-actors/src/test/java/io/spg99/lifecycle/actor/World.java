@@ -284,6 +284,16 @@ public final class World {
                             }
 
                             @Override
+                            public boolean claim(
+                                    Destination destination,
+                                    String databaseId,
+                                    int writer,
+                                    String image,
+                                    io.spg99.compute.spec.ServerProfile profile) {
+                                return hasRoomElsewhere.get();
+                            }
+
+                            @Override
                             public void discardDirectories(String databaseId, int generation) {
                                 discarded.add(generation);
                             }

@@ -12,6 +12,9 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.ser.std.ToStringSerializer;
+import io.spg99.compute.balance.Balance;
+import io.spg99.compute.capacity.MovableWriter;
+import io.spg99.compute.cpu.CpuLoad;
 import io.spg99.compute.placement.GenerationHost;
 import io.spg99.gateway.client.ClientOrigin;
 import io.spg99.gateway.lease.LeaseCommand;
@@ -215,7 +218,12 @@ class ShardedDatabasesTest {
                         Set.of(),
                         Set.of("bundled"),
                         Optional.empty(),
-                        false),
+                        false,
+                        Optional.of(new Balance.Report(
+                                new CpuLoad(2, 2.5, 2, 1, true),
+                                true,
+                                List.of(new MovableWriter("db", Optional.of("17-icu"), 1, 100)),
+                                Optional.of(new Balance.Move("db", "db1", "db2"))))),
                 new HistoryReply.Located(Samples.SOURCE, false),
                 new HistoryReply.Shown(history),
                 new HistoryReply.Outside(Samples.AT, "0/1", Samples.AT, "0/2"),

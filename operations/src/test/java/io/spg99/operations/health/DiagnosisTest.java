@@ -61,7 +61,8 @@ class DiagnosisTest {
     private void list(int machine, String state, boolean drained) {
         String name = "db" + machine;
         nodes.put(
-                name, new ClusterNode(name, address(machine), ROLES, "1", state, NOW, drained, null, null, null, null));
+                name,
+                new ClusterNode(name, address(machine), ROLES, "1", state, NOW, drained, null, null, null, null, null));
     }
 
     private void report(int machine, String safekeeper, Storage storage, long lagOfSk3, Instant at) {

@@ -12,6 +12,6 @@ public final class HealthFixtures {
     public static ClusterNodes.ClusterNode clusterNode(
             String name, String address, List<String> roles, String version, String state) {
         return new ClusterNodes.ClusterNode(
-                name, address, roles, version, state, Instant.EPOCH, false, null, null, null, null);
+                name, address, roles, version, state, Instant.EPOCH, false, null, null, null, null, null);
     }
 }

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.spg99.control.cluster.ClusterNodes.ClusterNode;
 import io.spg99.control.cluster.ClusterRoom;
 import io.spg99.control.cluster.ClusterRoom.Survival;
+import io.spg99.control.cluster.NodeCpu;
 import io.spg99.control.cluster.NodeRoom;
 import java.time.Instant;
 import java.util.LinkedHashSet;
@@ -119,6 +120,23 @@ class RoomFaultsTest {
         assertEquals("[cluster_nearly_full]", during(1, node("db1", 1000, 900, 0, 8, true)));
         // The node has restarted.
         assertEquals("[cluster_nearly_full] []", during(60, node("db1", 1000, 0)));
+    }
+
+    private static ClusterNode loaded(String name, double load, boolean open) {
+        return node(name, 1000, 100, 0, 0, open).withCpu(new NodeCpu(4, load, load >= 0.85));
+    }
+
+    @Test
+    void aShortageOfCpuTimeIsAProblemAfterFiveMinutes_unlessANodeCouldTakeADatabase() {
+        ClusterNode busy = loaded("db1", 1.4, true);
+        assertEquals("[]", during(400, busy, loaded("db2", 0.5, true)));
+        assertEquals("[]", during(400, busy, node("of an earlier release", 1000, 100)));
+        assertEquals("[]", during(400, loaded("db1", 0.82, true)));
+
+        ClusterNode[] full = {busy, loaded("db2", 0.82, true), loaded("drained", 0, false)};
+        assertEquals("[]", during(300, full));
+        assertEquals("[cpu_shortage]", during(1, full));
+        assertEquals("[cpu_shortage] []", during(60, busy, loaded("added", 0, true)));
     }
 
     @Test

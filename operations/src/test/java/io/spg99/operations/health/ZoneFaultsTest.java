@@ -55,6 +55,7 @@ class ZoneFaultsTest {
                 null,
                 zone == '-' ? null : String.valueOf(zone),
                 null,
+                null,
                 null);
     }
 }

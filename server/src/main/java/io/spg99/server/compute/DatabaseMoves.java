@@ -2,6 +2,8 @@ package io.spg99.server.compute;
 
 import io.spg99.base.actor.OnFailure;
 import io.spg99.compute.capacity.MemoryLedger;
+import io.spg99.compute.cpu.CpuLoad;
+import io.spg99.compute.cpu.CpuSharing;
 import io.spg99.compute.generation.ComputeGeneration;
 import io.spg99.compute.generation.GenerationCommand;
 import io.spg99.compute.generation.GenerationEvent;
@@ -48,6 +50,7 @@ final class DatabaseMoves implements GenerationHost.Listener {
     private final NodeStates states;
     private final Placement placement;
     private final MemoryLedger memory;
+    private final CpuSharing cpu;
     private final ActorRef<GenerationHost.Request> host;
 
     private Set<HostedRun> hosted = Set.of();
@@ -73,7 +76,11 @@ final class DatabaseMoves implements GenerationHost.Listener {
         this.placement =
                 new Placement(here, states, keeping, isSystem, member -> zoneOf(Cluster.get(node.system()), member));
         this.memory = compute.memory();
+        this.cpu = compute.cpu();
         states.reportLightUse(compute.cpu()::hasLightUse);
+        if (node.config().getBoolean("spg99.compute.balance-load")) {
+            states.balanceBy(compute.cpu()::load);
+        }
         // The statements, commits and reads of other nodes' databases pass through these roles.
         if (Stream.of(NodeRole.GATEWAY, NodeRole.SAFEKEEPER, NodeRole.PAGESERVER)
                 .anyMatch(node.settings().member().roles()::contains)) {
@@ -98,6 +105,10 @@ final class DatabaseMoves implements GenerationHost.Listener {
 
     MemoryLedger memory() {
         return memory;
+    }
+
+    Optional<CpuLoad> cpu() {
+        return cpu.load();
     }
 
     /** Must precede {@link #set} and {@link #awaitEnd}. */

@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedStage;
 
 import com.typesafe.config.Config;
 import io.spg99.compute.capacity.MemoryLedger;
+import io.spg99.compute.cpu.CpuLoad;
 import io.spg99.lifecycle.sharding.Evacuation;
 import io.spg99.lifecycle.sharding.NodeStates;
 import java.time.Duration;
@@ -103,6 +104,11 @@ public final class Drain {
     /** Returns empty on a node without the compute role, and until that role hosts databases. */
     public synchronized Optional<MemoryLedger> memory() {
         return moves.map(DatabaseMoves::memory);
+    }
+
+    /** It is empty like {@link #memory}, and until the load has been measured. */
+    public synchronized Optional<CpuLoad> cpu() {
+        return moves.flatMap(DatabaseMoves::cpu);
     }
 
     /** Drains the node for a stop. The result completes or fails within a limit, whether or not all has moved. */

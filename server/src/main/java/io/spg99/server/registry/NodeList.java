@@ -85,6 +85,7 @@ public final class NodeList implements ClusterNodes {
                 drain::check,
                 () -> drain.reasons().isEmpty(),
                 drain::memory,
+                drain::cpu,
                 records -> Blocking.run(blocking, () -> {
                     if (file.isPresent()) {
                         file.get().write(records);
@@ -142,7 +143,7 @@ public final class NodeList implements ClusterNodes {
     /** A machine gets its certificates when it joins, but is listed only from its first start on. */
     private static CompletionStage<Outcome> removeUnstarted(String name, Revocations certificates) {
         Outcome removed = new Changed(
-                new ClusterNode(name, "", List.of(), "", "down", Instant.now(), false, null, null, null, null),
+                new ClusterNode(name, "", List.of(), "", "down", Instant.now(), false, null, null, null, null, null),
                 List.of("It has never started, so its roles are unknown. If it joined as a control node, its disk has"
                         + " the platform's keys: erase that disk, or see 'spg99 rotate --help'."));
         return certificates

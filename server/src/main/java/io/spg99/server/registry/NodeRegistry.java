@@ -3,6 +3,7 @@ package io.spg99.server.registry;
 import io.spg99.base.message.MessagePart;
 import io.spg99.base.thread.Repetition;
 import io.spg99.compute.capacity.MemoryLedger;
+import io.spg99.compute.cpu.CpuLoad;
 import io.spg99.control.cluster.ClusterNodes;
 import io.spg99.control.cluster.ClusterNodes.ClusterNode;
 import io.spg99.control.cluster.ClusterNodes.Outcome;
@@ -106,6 +107,7 @@ final class NodeRegistry implements ReplicatedRegistry.Subject<NodeRecords> {
             Supplier<DrainCheck.Result> check,
             BooleanSupplier accepting,
             Supplier<Optional<MemoryLedger>> memory,
+            Supplier<Optional<CpuLoad>> cpu,
             Function<NodeRecords, CompletionStage<?>> store,
             Consumer<NodeTable> publish,
             InstantSource clock) {}
@@ -332,7 +334,8 @@ final class NodeRegistry implements ReplicatedRegistry.Subject<NodeRecords> {
                 drainedSince,
                 drain.obstacle().orElse(null),
                 memory.map(MemoryLedger::room).orElse(null),
-                memory.map(MemoryLedger::refusals).orElse(0L));
+                memory.map(MemoryLedger::refusals).orElse(0L),
+                ports.cpu().get().orElse(null));
         loads.put(self.uid(), load);
         Report report = new Report(self.uid(), load, registry.digest(), context.getSelf());
         if (!reported.equals(Optional.of(report))) {

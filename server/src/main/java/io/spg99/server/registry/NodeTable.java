@@ -2,11 +2,13 @@ package io.spg99.server.registry;
 
 import io.spg99.base.message.MessageBounds;
 import io.spg99.compute.capacity.Room;
+import io.spg99.compute.cpu.CpuLoad;
 import io.spg99.control.cluster.ClusterNodes.Change;
 import io.spg99.control.cluster.ClusterNodes.ClusterNode;
 import io.spg99.control.cluster.ClusterNodes.NoSuchNode;
 import io.spg99.control.cluster.ClusterNodes.Outcome;
 import io.spg99.control.cluster.ClusterNodes.Refused;
+import io.spg99.control.cluster.NodeCpu;
 import io.spg99.control.cluster.NodeRoom;
 import io.spg99.server.member.Presence;
 import io.spg99.server.member.Presence.Facts;
@@ -41,6 +43,7 @@ record NodeTable(NodeRecords records, List<SeenMember> members, Map<Long, Load> 
      * @param obstacle     why its drain cannot finish; null if it can
      * @param room         null if it runs no databases
      * @param refusals     how many of its wakes have given up waiting for room
+     * @param cpu          null if it runs no databases, in its first seconds, and from release 0.6.0
      */
     record Load(
             int databases,
@@ -48,7 +51,8 @@ record NodeTable(NodeRecords records, List<SeenMember> members, Map<Long, Load> 
             long drainedSince,
             @Nullable String obstacle,
             @Nullable Room room,
-            long refusals) {
+            long refusals,
+            @Nullable CpuLoad cpu) {
         Load {
             obstacle = obstacle == null ? null : MessageBounds.text(obstacle);
         }
@@ -175,7 +179,8 @@ record NodeTable(NodeRecords records, List<SeenMember> members, Map<Long, Load> 
                 .filter(load -> member.reachable() && member.facts().has(NodeRole.COMPUTE))
                 .map(Load::databases);
         ClusterNode node = node(member.name(), member.facts(), state, since, drained, databases)
-                .withRoom(room(member).orElse(null));
+                .withRoom(room(member).orElse(null))
+                .withCpu(cpu(member).orElse(null));
         if (state.equals("draining")) {
             node = node.withDrainObstacle(load(member).map(Load::obstacle).orElse(null));
         }
@@ -194,6 +199,13 @@ record NodeTable(NodeRecords records, List<SeenMember> members, Map<Long, Load> 
                                 room.waiting(),
                                 load.refusals(),
                                 takesDatabases(member))));
+    }
+
+    private Optional<NodeCpu> cpu(SeenMember member) {
+        return load(member)
+                .filter(load -> member.reachable())
+                .map(Load::cpu)
+                .map(cpu -> new NodeCpu(cpu.cpus(), Math.round(100 * cpu.share()) / 100.0, cpu.shortage()));
     }
 
     private Row absent(String name, Entry entry) {
@@ -223,6 +235,7 @@ record NodeTable(NodeRecords records, List<SeenMember> members, Map<Long, Load> 
                 drained,
                 databases.orElse(null),
                 facts.zone().isEmpty() ? null : facts.zone(),
+                null,
                 null,
                 null);
     }

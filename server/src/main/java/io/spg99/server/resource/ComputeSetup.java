@@ -1,6 +1,7 @@
 package io.spg99.server.resource;
 
 import com.typesafe.config.Config;
+import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.spg99.base.input.UserError;
 import io.spg99.base.time.ClusterClock;
@@ -8,6 +9,7 @@ import io.spg99.base.tls.TlsIdentity;
 import io.spg99.compute.capacity.CapacityMetrics;
 import io.spg99.compute.capacity.CapacitySettings;
 import io.spg99.compute.capacity.MachineMemory;
+import io.spg99.compute.cpu.CpuLoad;
 import io.spg99.compute.image.BaseImages;
 import io.spg99.compute.image.ImageBuildException;
 import io.spg99.compute.image.PlatformArchitecture;
@@ -202,9 +204,12 @@ public final class ComputeSetup {
         compute.memory().use(capacity);
         CapacityMetrics.register(compute.memory(), meters);
         compute.kept().measure(meters);
-        if (config.getBoolean("spg99.compute.share-cpu")) {
-            compute.cpu().start();
-        }
+        Gauge.builder(
+                        "spg99.compute.cpu.load",
+                        () -> compute.cpu().load().map(CpuLoad::share).orElse(0.0))
+                .description("The recent demand for this node's CPUs, as a share of them")
+                .register(meters);
+        compute.cpu().start(config.getBoolean("spg99.compute.share-cpu"));
         if (config.getBoolean("spg99.compute.fetch-whole-files")) {
             WholeFileBudget budget = new WholeFileBudget(Runtime.getRuntime().availableProcessors(), compute::use);
             caches.fetchWholeFiles(budget);

@@ -127,6 +127,7 @@ class NodeRotationTest {
                 null,
                 null,
                 null,
+                null,
                 null));
         NodeSettings settings = new NodeSettings(
                 name,

@@ -218,7 +218,7 @@ class HealthReportsTest {
         ActorSystem<Void> control = cluster.join(NodeRole.CONTROL, Behaviors.empty());
         ClusterHealth health = new ClusterHealth(new SimpleMeterRegistry(), ChronoUnit.MILLENNIA.getDuration());
         List<ClusterNode> nodes = List.of(new ClusterNode(
-                "db2", "db2:1", List.of("gateway"), "1", "up", Instant.EPOCH, false, null, null, null, null));
+                "db2", "db2:1", List.of("gateway"), "1", "up", Instant.EPOCH, false, null, null, null, null, null));
         AtomicReference<Set<Long>> members = new AtomicReference<>(Set.of(2L));
         AtomicReference<Instant> now = new AtomicReference<>(Instant.EPOCH);
         Supplier<ClusterView> view = () -> {

@@ -5,9 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.compute.capacity.Room;
+import io.spg99.compute.cpu.CpuLoad;
 import io.spg99.control.cluster.ClusterNodes.Change;
 import io.spg99.control.cluster.ClusterNodes.ClusterNode;
 import io.spg99.control.cluster.ClusterNodes.NoSuchNode;
+import io.spg99.control.cluster.NodeCpu;
 import io.spg99.control.cluster.NodeRoom;
 import io.spg99.server.member.Presence.Facts;
 import io.spg99.server.member.Presence.Stage;
@@ -108,15 +110,17 @@ class NodeRecordsTest {
         assertEquals("[db1 up 10, db2 draining 20]", shown(table(drained, DB1, DB2)));
         assertEquals(
                 "[db1 up 10, db2 drained 25]",
-                shown(new NodeTable(drained, members, Map.of(2L, new Load(0, false, 25, null, null, 0)), true)));
+                shown(new NodeTable(drained, members, Map.of(2L, new Load(0, false, 25, null, null, 0, null)), true)));
         assertEquals("[db1 up 10, db2 up 21]", shown(table(drained.withDrained("db2", false, 5), DB1, DB2)));
     }
 
     @Test
     void aNodeShowsItsRoomWhileItIsReachable() {
-        Map<Long, Load> loads = Map.of(2L, new Load(3, true, 0, null, new Room(1000, 500, 100, 2), 7));
+        Map<Long, Load> loads =
+                Map.of(2L, new Load(3, true, 0, null, new Room(1000, 500, 100, 2), 7, new CpuLoad(3, 4, 3, 1, true)));
         List<ClusterNode> nodes = new NodeTable(BOTH, List.of(DB1, DB2), loads, true).nodes();
         assertNull(nodes.getFirst().room());
+        assertEquals(new NodeCpu(3, 1.33, true), nodes.getLast().cpu());
         assertEquals(
                 new NodeRoom(1000, 500, 100, 500, 2, 7, true), nodes.getLast().room());
 
@@ -126,6 +130,7 @@ class NodeRecordsTest {
                 drained.nodes().getLast().room());
         NodeTable lost = new NodeTable(BOTH, List.of(DB1, DB2.withReachable(false, 20)), loads, true);
         assertNull(lost.nodes().getLast().room());
+        assertNull(lost.nodes().getLast().cpu());
     }
 
     @Test
@@ -136,7 +141,7 @@ class NodeRecordsTest {
         assertRefused(last, table(BOTH, DB1, DB2.withReachable(false, 20)), "db1", Change.DRAIN);
         assertRefused(last, table(BOTH.withDrained("db2", true, 20), DB1, DB2), "db1", Change.DRAIN);
         NodeTable unfit =
-                new NodeTable(BOTH, List.of(DB1, DB2), Map.of(2L, new Load(0, false, 0, null, null, 0)), true);
+                new NodeTable(BOTH, List.of(DB1, DB2), Map.of(2L, new Load(0, false, 0, null, null, 0, null)), true);
         assertRefused(last, unfit, "db1", Change.DRAIN);
 
         Facts earlier = new Facts("host3:17355", List.of("gateway"), "0.9", false, 0, "");

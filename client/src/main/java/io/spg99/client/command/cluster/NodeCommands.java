@@ -69,7 +69,7 @@ public final class NodeCommands {
                         .examples("db3"));
     }
 
-    /** The zone, the room, the disk and the obstacle to a drain have a column only if a node has one. */
+    /** The zone, the CPU load, the room, the disk and the obstacle to a drain have a column only if a node has one. */
     private static void list(Call call) {
         Json answer = call.api().get("/v2/nodes");
         Json room = answer.get("room");
@@ -83,6 +83,9 @@ public final class NodeCommands {
         List<String> columns = new ArrayList<>(List.of(COLUMNS));
         if (nodes.stream().anyMatch(node -> !node.isNull("zone"))) {
             columns.add(columns.indexOf("ADDRESS=address"), "ZONE=zone");
+        }
+        if (nodes.stream().anyMatch(node -> !node.isNull("cpu"))) {
+            columns.add("CPU=cpu");
         }
         if (!room.isNull()) {
             columns.addAll(List.of("MEMORY=room.size_bytes", "ROOM=room.left_bytes"));

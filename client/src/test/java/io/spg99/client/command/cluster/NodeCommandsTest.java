@@ -109,6 +109,20 @@ class NodeCommandsTest {
         assertTrue(outcome.err().contains("never started"), outcome.err());
     }
 
+    @Test
+    void theListShowsTheCpuLoadOfTheNodesThatReportOne() {
+        platform.answers.put("/v2/nodes", new Api.Answer(200, """
+                {"items": [{"name": "db1", "cpu": {"cpus": 4.0, "load": 1.25, "shortage": true}},
+                           {"name": "db2", "cpu": {"cpus": 1.5, "load": 0.07, "shortage": false}}, {"name": "gw"}]}"""));
+
+        assertEquals("""
+                NAME  STATE  ROLES  ADDRESS  VERSION  DATABASES  DRAINED  SINCE  CPU
+                db1   -      -      -        -        -          -        -      125% of 4 (short)
+                db2   -      -      -        -        -          -        -      7% of 1.5
+                gw    -      -      -        -        -          -        -      -
+                """, platform.run("nodes").out());
+    }
+
     private String nodesWith(int computeNodes, int unmeasured, int waiting, String survives) {
         platform.answers.put(
                 "/v2/nodes", new Api.Answer(200, """

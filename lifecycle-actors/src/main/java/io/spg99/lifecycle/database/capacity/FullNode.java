@@ -21,7 +21,10 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 
-/** Answers a writer's node that is full: an idle database sleeps early, and a busy one moves if another node has room. */
+/**
+ * Answers a writer's node that is full or short of CPU time: an idle database sleeps early, and a busy one moves if
+ * another node has room.
+ */
 public final class FullNode {
 
     /** The pools answer at once. A later report of theirs is that of the idle timeout. */
@@ -110,8 +113,15 @@ public final class FullNode {
                 : stopping.onIdle(database, idle);
     }
 
-    /** A handoff does not end transactions. The move waits for the cooldown, so that no writer goes back and forth. */
     public void onMoveWanted(Existing database, GenerationEvent.MoveWanted wanted) {
+        wanted.target()
+                .ifPresentOrElse(
+                        target -> moving.onCpuShortage(database, target, wanted.bytes()),
+                        () -> onOutgrown(database, wanted));
+    }
+
+    /** A handoff does not end transactions. The move waits for the cooldown, so that no writer goes back and forth. */
+    private void onOutgrown(Existing database, GenerationEvent.MoveWanted wanted) {
         int generation = wanted.generation();
         if (database.scaleState() == ScaleState.STEADY) {
             moved = computes.claimRoomElsewhere(database, generation, wanted.bytes()) ? generation : 0;

@@ -3,6 +3,7 @@ package io.spg99.lifecycle.database.children;
 import io.spg99.compute.generation.GenerationCommand;
 import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.compute.limit.WriteLimits;
+import io.spg99.compute.placement.Relocation;
 import io.spg99.compute.spec.GenerationSpec;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.InternalMessage.FromGeneration;
@@ -17,6 +18,7 @@ import io.spg99.lifecycle.model.Limits;
 import io.spg99.lifecycle.model.Profile;
 import io.spg99.lifecycle.setting.IcuLocale;
 import io.spg99.lifecycle.setting.OutgoingConnections;
+import io.spg99.settings.DatabaseSetting;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -198,6 +200,23 @@ public final class Computes {
                         database.made().image(),
                         actor.services().profiles().apply(database.chosenProfile()),
                         atLeast);
+    }
+
+    /** See {@code Relocation.claim}. */
+    public boolean claimNode(Existing database, String node, long bytes) {
+        Relocation.Destination destination = new Relocation.Destination(
+                Optional.of(node).filter(name -> !name.equals(actor.services().workerId())),
+                bytes,
+                Boolean.parseBoolean(DatabaseSetting.STANDBY.valueIn(
+                        database.spec().tunables().more())));
+        return actor.services()
+                .relocation()
+                .claim(
+                        destination,
+                        actor.id(),
+                        database.generation(),
+                        database.made().image(),
+                        actor.services().profiles().apply(database.chosenProfile()));
     }
 
     /**

@@ -30,6 +30,7 @@ import io.spg99.lifecycle.database.handoff.HandoffPhase.AwaitingLeave;
 import io.spg99.lifecycle.database.handoff.HandoffPhase.AwaitingWriter;
 import io.spg99.lifecycle.database.handoff.HandoffPhase.Candidate;
 import io.spg99.lifecycle.database.handoff.HandoffPhase.CatchingUp;
+import io.spg99.lifecycle.database.handoff.HandoffPhase.Cause;
 import io.spg99.lifecycle.database.handoff.HandoffPhase.Draining;
 import io.spg99.lifecycle.database.handoff.HandoffPhase.Idle;
 import io.spg99.lifecycle.database.handoff.HandoffPhase.LeftToNextActor;
@@ -68,12 +69,18 @@ import java.util.Optional;
  * from STOPPING_OLD on anything goes wrong          as if the writer were lost: the next generation boots
  * </pre>
  *
+ * <p>A move for CPU time has the limits of a change of profile. It is abandoned for good at its first failure or its third
+ * postponement, and if the database would lose anything by it.
+ *
  * <p>If the actor itself is to move, the freeze waits for sharding's stop message. The actor then stops once the old
  * writer has, and its next incarnation continues from STOPPING_OLD with a quorum of its own.
  */
 public final class Handoff {
 
     private static final String MOVE_CANCELLED = "the move to another node was cancelled";
+
+    /** Each attempt can make clients wait for {@code drain-limit}. */
+    private static final int ATTEMPTS_FOR_CPU = 3;
 
     private final DatabaseContext actor;
     private final Computes computes;
@@ -159,12 +166,10 @@ public final class Handoff {
     public DatabaseStep proceed(Existing database) {
         return switch (database.scaleState()) {
             case STEADY ->
-                database.lifecycle() == Lifecycle.READY
-                                && (database.chosenProfile() != database.runningProfile()
-                                        || database.needsOtherServer()
-                                        || move.isFor(database.generation()))
-                                && !retries.isPausing()
-                        ? begin(database)
+                database.lifecycle() == Lifecycle.READY && !retries.isPausing()
+                        ? causeOfNext(database)
+                                .map(cause -> begin(database, cause))
+                                .orElse(DatabaseStep.NOTHING)
                         : DatabaseStep.NOTHING;
             case PREPARING ->
                 phase instanceof Preparing preparing
@@ -182,17 +187,54 @@ public final class Handoff {
         };
     }
 
-    private DatabaseStep begin(Existing database) {
+    private Optional<Cause> causeOfNext(Existing database) {
+        if (move.isFor(database.generation())) {
+            return Optional.of(Cause.MOVE);
+        }
+        return database.chosenProfile() != database.runningProfile() || database.needsOtherServer()
+                ? Optional.of(Cause.SERVER)
+                : move.targetForCpu(database.generation()).map(any -> Cause.CPU);
+    }
+
+    private String describe(Existing database, Cause cause) {
+        if (database.chosenProfile() != database.runningProfile()) {
+            return database.runningProfile() + " to " + database.chosenProfile() + ": "
+                    + database.scaling().choice().orElse("");
+        }
+        return switch (cause) {
+            case SERVER -> "a setting of the server has changed";
+            case MOVE -> "the database moves to another node";
+            case CPU ->
+                "the database moves to %s, because %s is short of CPU time"
+                        .formatted(
+                                move.targetForCpu(database.generation()).orElse("another node"),
+                                actor.nodeOf(database.generation()));
+        };
+    }
+
+    private boolean isForCpu() {
+        return switch (phase) {
+            case Preparing preparing -> preparing.candidate().cause() == Cause.CPU;
+            case Draining draining -> draining.candidate().cause() == Cause.CPU;
+            case Idle _, StoppingWriter _, LeftToNextActor _ -> false;
+        };
+    }
+
+    private boolean isCancelled(Existing database, Candidate candidate) {
+        return switch (candidate.cause()) {
+            case SERVER -> false;
+            case MOVE -> !move.isFor(database.generation());
+            case CPU -> move.targetForCpu(database.generation()).isEmpty();
+        };
+    }
+
+    private DatabaseStep begin(Existing database, Cause cause) {
         reset();
         stopwatch = new HandoffStopwatch(actor);
         int generation = database.nextGeneration();
-        boolean forMove = move.isFor(database.generation());
-        phase = new CatchingUp(Candidate.of(database.spec(), forMove));
+        phase = new CatchingUp(Candidate.of(database.spec(), cause));
         return DatabaseStep.go(
-                database.chosenProfile() == database.runningProfile()
-                        ? (forMove ? "the database moves to another node" : "a setting of the server has changed")
-                        : database.runningProfile() + " to " + database.chosenProfile() + ": "
-                                + database.scaling().choice().orElse(""),
+                describe(database, cause),
                 state -> {
                     computes.tellWriter(GenerationCommand.ShareHot.INSTANCE);
                     computes.spawnCandidate(state, generation, retries.failures());
@@ -234,6 +276,9 @@ public final class Handoff {
         if (!room.onAwaitsRoom(actor.now())) {
             return DatabaseStep.NOTHING;
         }
+        if (isForCpu()) {
+            return abandon("the other node has no memory for it", Duration.ZERO);
+        }
         if (computes.claimRoomElsewhere(database, event.generation(), 0)) {
             return abandon("another node has memory for the new server", Duration.ZERO);
         }
@@ -255,7 +300,7 @@ public final class Handoff {
                     .map(purpose -> purpose.onReplayed(followed.replayed()))
                     .orElse(DatabaseStep.NOTHING);
         }
-        if (preparing.candidate().forMove() && !move.isFor(database.generation())) {
+        if (isCancelled(database, preparing.candidate())) {
             return abandon(MOVE_CANCELLED, Duration.ZERO);
         }
         if (!(phase instanceof CatchingUp(Candidate candidate))
@@ -276,6 +321,9 @@ public final class Handoff {
             return DatabaseStep.NOTHING;
         }
         actor.timers().cancel(HandoffTimer.ANSWER);
+        if (isForCpu() && ready.mayLose()) {
+            return abandon("a move might empty an unlogged table, or end a replication connection", Duration.ZERO);
+        }
         Optional<String> job = jobGap.runningJob();
         if (job.isPresent() && !move.isUrgent(database.generation())) {
             jobGap.onAwaited(actor.now());
@@ -455,6 +503,9 @@ public final class Handoff {
     // ---- setbacks ------------------------------------------------------------------------------------------------
 
     private DatabaseStep postpone(Candidate candidate, String reason) {
+        if (isForCpu() && retries.freezes() + 1 >= ATTEMPTS_FOR_CPU) {
+            return abandon(reason, Duration.ZERO);
+        }
         actor.timers().cancel(HandoffTimer.DRAIN);
         phase = new CatchingUp(candidate);
         metrics.ended("postponed");
@@ -468,7 +519,13 @@ public final class Handoff {
                 new HandoffPostponed(reason, actor.now()));
     }
 
-    private DatabaseStep abandon(String reason, Duration wait) {
+    private DatabaseStep abandon(String why, Duration wait) {
+        String reason = isForCpu() ? "the database does not move for CPU time: " + why : why;
+        if (isForCpu()) {
+            move.giveUpForCpu();
+            retries.forgetFreezes();
+            computes.tellWriter(GenerationCommand.Stay.INSTANCE);
+        }
         reset();
         metrics.ended("abandoned");
         Runnable startPause = retries.pause(wait);
@@ -493,7 +550,7 @@ public final class Handoff {
     }
 
     private DatabaseStep failed(String reason) {
-        Optional<Duration> wait = retries.onFailed();
+        Optional<Duration> wait = isForCpu() ? Optional.of(Duration.ZERO) : retries.onFailed();
         if (wait.isPresent()) {
             return abandon(reason, wait.get());
         }

@@ -42,25 +42,38 @@ sealed interface HandoffPhase {
     /** The old writer has stopped, and the actor's next incarnation promotes the candidate. */
     record LeftToNextActor() implements HandoffPhase {}
 
+    /** Why a candidate was started. */
+    enum Cause {
+        /** The database needs another profile or other settings. */
+        SERVER,
+        /** The writer must leave its node, so the candidate does not run on a node that is to be emptied. */
+        MOVE,
+        /** The writer's node is short of CPU time. Nobody has asked for this handoff, so it is soon given up. */
+        CPU
+    }
+
     /**
      * The candidate was started with these settings.
      *
-     * @param forMove whether it was started for a move, so that it does not run on a node that is to be emptied
      * @param connects whether it may connect to other servers
      */
-    record Candidate(boolean forMove, boolean logicalReplication, boolean connects, List<String> libraries) {
+    record Candidate(Cause cause, boolean logicalReplication, boolean connects, List<String> libraries) {
 
-        static Candidate of(DatabaseSpec spec, boolean forMove) {
+        static Candidate of(DatabaseSpec spec, Cause cause) {
             return new Candidate(
-                    forMove,
+                    cause,
                     spec.tunables().readers().logicalReplication(),
                     OutgoingConnections.areAllowed(spec),
                     spec.tunables().libraries());
         }
 
+        boolean forMove() {
+            return cause == Cause.MOVE;
+        }
+
         /** Returns the name of a setting that has changed since, and that needs another server. */
         Optional<String> changedSetting(DatabaseSpec spec) {
-            Candidate wanted = of(spec, forMove);
+            Candidate wanted = of(spec, cause);
             if (logicalReplication != wanted.logicalReplication) {
                 return Optional.of("logical_replication");
             }

@@ -34,6 +34,10 @@ final class HandoffRetries {
         return failures;
     }
 
+    int freezes() {
+        return freezes;
+    }
+
     /** Begins a pause, and returns the action that starts its timer. That action must follow the setback's event. */
     Runnable pause(Duration length) {
         pausing = true;

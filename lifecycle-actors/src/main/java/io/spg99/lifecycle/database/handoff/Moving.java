@@ -1,16 +1,19 @@
 package io.spg99.lifecycle.database.handoff;
 
+import io.spg99.compute.generation.GenerationCommand;
 import io.spg99.lifecycle.database.Database.Movable;
 import io.spg99.lifecycle.database.Database.Move;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.InternalMessage.Proceed;
 import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.database.MoveKind;
+import io.spg99.lifecycle.database.ScaleState;
 import io.spg99.lifecycle.database.children.Computes;
 import io.spg99.lifecycle.database.context.DatabaseContext;
 import io.spg99.lifecycle.database.timeline.StorageProgress;
 import io.spg99.lifecycle.database.timeline.TimelineFacts;
 import io.spg99.lifecycle.database.usage.ClientDemand;
+import java.util.Optional;
 import java.util.OptionalInt;
 
 /** Answers a node that wants to move a database away, and starts the handoff that the move needs. */
@@ -47,6 +50,23 @@ public record Moving(
         }
         if (isMovable(database, move)) {
             move.replyTo().tell(new Movable(actor.id(), move.generation()));
+        }
+    }
+
+    /** The writer serves well enough where it is, so this move waits for no other handoff and for no cooldown. */
+    public void onCpuShortage(Existing database, String target, long bytes) {
+        int writer = database.generation();
+        boolean moves = request.targetForCpu(writer).equals(Optional.of(target))
+                || (database.lifecycle() == Lifecycle.READY
+                        && database.scaleState() == ScaleState.STEADY
+                        && !request.hasJustGivenUp()
+                        && !TimelineFacts.isBeingReplaced(database, actor.services())
+                        && computes.claimNode(database, target, bytes));
+        if (moves) {
+            request.renewForCpu(target, writer);
+            actor.tellSelf(Proceed.INSTANCE);
+        } else {
+            computes.tellWriter(GenerationCommand.Stay.INSTANCE);
         }
     }
 

@@ -1,9 +1,8 @@
-// How the grid and the SQL tab show and edit values and plans. ModulesTest runs this beside the modules.
+// How the grid and the SQL tab show and edit values. ModulesTest runs this beside the modules.
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { indented } from './data/json.js';
-import { allSteps, stepOf } from './sql/plan-steps.js';
 import { edited, withLineFeeds } from './tables/line-ends.js';
 import { queryFor, selectionIn } from './tables/table-address.js';
 
@@ -61,13 +60,4 @@ test('an address has the filters and the order, but none of a column that has go
   const query = new URLSearchParams(`${queryFor({ schema: 's', name: 't' }, selection)}&column=c&operator=constructor`);
   assert.deepEqual(selectionIn(query, { columns: [{ name: 'a&b' }, { name: 'c' }] }), selection);
   assert.deepEqual(selectionIn(query, { columns: [{ name: 'a&b' }] }), { filters: [filters[0]], sort: undefined });
-});
-
-test('the own times of the steps add up to the total, with loops, workers and a CTE', () => {
-  const node = (time, loops, more, ...Plans) => ({ 'Actual Total Time': time, 'Actual Loops': loops, 'Parent Relationship': 'Outer', ...more, Plans });
-  const cte = node(50, 1, { 'Subplan Name': 'CTE big', 'Workers Launched': 2, 'Shared Read Blocks': 9 }, node(40, 3, { 'Shared Read Blocks': 9 }));
-  const scan = node(55, 1, { 'CTE Name': 'big', 'Shared Read Blocks': 9 });
-  const steps = allSteps(stepOf(node(100, 1, { 'Shared Read Blocks': 12 }, cte, scan, node(0.25, 100, { 'Shared Read Blocks': 3 }))));
-  assert.equal(steps.map(({ own }) => own).join(), '20,10,40,5,25');
-  assert.equal(steps.map(({ blocks }) => blocks.read).join(), '0,0,9,0,3');
 });

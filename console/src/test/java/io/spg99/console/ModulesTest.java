@@ -29,6 +29,7 @@ class ModulesTest {
                 "kept.test.js",
                 "misfits.test.js",
                 "operations.test.js",
+                "plans.test.js",
                 "settings.test.js",
                 "values.test.js"
             })

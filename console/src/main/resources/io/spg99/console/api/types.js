@@ -225,6 +225,7 @@
  * @property {string} [hint]
  * @property {string} [where]
  * @property {string} [position]
+ * @property {string} [routine] the function of PostgreSQL's source that has raised the error
  * @property {'unknown'} [outcome] present if the statement may have committed something
  */
 

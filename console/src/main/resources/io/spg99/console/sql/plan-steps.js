@@ -1,74 +1,71 @@
-// Works out what each step of a plan takes by itself. PostgreSQL gives each figure together with those of the steps below.
+// Works out what each step of a measured plan has taken by itself, in all its loops.
 
-/** A step of EXPLAIN (FORMAT JSON). @typedef {Record<string, any>} Node */
+import { subtractGuests } from './plan-subplans.js';
+import { allSteps, isGather, isInput, loops, stepOf, sum, take, timeOf } from './plan-tree.js';
+
+/** @typedef {import('./plan-tree.js').Node} Node */
+/** @typedef {import('./plan-tree.js').Step} Step */
 
 /**
- * @typedef {object} Step
- * @property {Node} node
- * @property {number} total milliseconds if they were measured, and otherwise the estimated cost
- * @property {number} own the part of the total that is not in the steps below
- * @property {Record<string, number>} blocks of each kind in {@link BLOCKS}, without those of the steps below
- * @property {Step[]} below
+ * Returns a step for the time outside the plan, with the plan and the triggers below it. The own times of all steps add up to
+ * the time of the execution.
+ *
+ * @param {Node} plan of one query
  */
-
-/** @type {Record<string, string[]>} */
-const BLOCKS = {
-  hit: ['Shared Hit Blocks', 'Local Hit Blocks'],
-  read: ['Shared Read Blocks', 'Local Read Blocks'],
-  dirtied: ['Shared Dirtied Blocks', 'Local Dirtied Blocks'],
-  temporary: ['Temp Written Blocks'],
-};
-
-/** @param {number[]} numbers */
-const sum = (numbers) => numbers.reduce((one, other) => one + other, 0);
-
-/** @param {Node} node @param {Node[]} [without] @returns {Record<string, number>} */
-export function blocksOf(node, without = []) {
-  const count = (/** @type {Node} */ one, /** @type {string[]} */ names) => sum(names.map((name) => one[name] ?? 0));
-  return Object.fromEntries(
-    Object.entries(BLOCKS).map(([kind, names]) => [kind, Math.max(0, count(node, names) - sum(without.map((one) => count(one, names))))]),
-  );
+export function measuredSteps({ Plan: root, Triggers: triggers = [], 'Execution Time': time }) {
+  const fired = triggers.map((/** @type {Node} */ one) => ({ ...one, 'Parent Relationship': 'Trigger', 'Actual Total Time': one.Time, 'Actual Loops': 1 }));
+  const Plans = [root, ...fired];
+  const top = stepOf({ 'Actual Total Time': time ?? sum(Plans, timeOf), 'Actual Loops': 1, Plans }, undefined);
+  const steps = allSteps(top);
+  subtractGuests(top);
+  for (const step of steps.toReversed()) {
+    settleRounding(step, steps);
+  }
+  steps.filter(isGather).forEach(shareElapsedTime);
+  return top;
 }
 
-/** @param {Step} step @returns {Step[]} it and all steps below it */
-export const allSteps = (step) => [step, ...step.below.flatMap(allSteps)];
-
-/** @param {Step} step */
-const isCte = ({ node }) => node['Subplan Name']?.startsWith('CTE ');
+/**
+ * A step's parts can seem to take longer than the step itself. The figure with the most loops is then the wrong one.
+ *
+ * @param {Step} step
+ * @param {Step[]} steps of the whole plan
+ */
+function settleRounding(step, steps) {
+  const { own, parent, parts, gather } = step;
+  const excess = -own.time;
+  if (excess <= 0) {
+    return;
+  }
+  own.time = 0;
+  const [coarsest] = parts.toSorted((one, other) => loops(other) - loops(one));
+  if (parent && isInput(step) && parent.gather === gather && loops(step) >= loops(coarsest)) {
+    parent.own.time -= excess;
+  } else {
+    const groups = [[coarsest], allSteps(coarsest), steps].map((group) => group.filter((other) => other.gather === gather));
+    take('time', excess, groups);
+  }
+}
 
 /**
- * @param {Node} node
- * @param {number} [processes] that run the step at the same time, whose times must not be added up
- * @returns {Step}
+ * The steps below a Gather have the times of all processes. They get the time of the busiest process instead, for which the
+ * Gather has waited, and keep their proportions.
+ *
+ * @param {Step} gather
  */
-export function stepOf(node, processes = 1) {
-  const isMeasured = node['Actual Total Time'] !== undefined;
-  const workers = node['Workers Launched'];
-  const inParallel = (/** @type {Node} */ child) =>
-    workers && child['Parent Relationship'] === 'Outer' ? child['Actual Loops'] / node['Actual Loops'] || 1 : processes;
-  const below = /** @type {Node[]} */ (node.Plans ?? []).map((child) => stepOf(child, inParallel(child)));
-  const total = isMeasured ? (node['Actual Total Time'] * node['Actual Loops']) / Math.min(processes, node['Actual Loops'] || 1) : (node['Total Cost'] ?? 0);
-  // A CTE runs while a scan reads it, so it is measured as a part of that scan.
-  const included = below.filter((step) => !isMeasured || !isCte(step));
-  const steps = below.flatMap(allSteps);
-  for (const cte of isMeasured ? below.filter(isCte) : []) {
-    const scans = steps.filter((step) => `CTE ${step.node['CTE Name']}` === cte.node['Subplan Name']).sort((one, other) => other.total - one.total);
-    if (scans.length > 0) {
-      scans[0].own = Math.max(0, scans[0].own - cte.total);
-      scans[0].blocks = blocksOf(scans[0].node, [cte.node]);
-    } else {
-      included.push(cte);
-    }
+function shareElapsedTime(gather) {
+  const [input] = gather.below.filter(isInput);
+  const steps = allSteps(input);
+  const all = sum(steps, (step) => step.own.time);
+  if (all === 0) {
+    return;
   }
-  const own = Math.max(0, total - sum(included.map((step) => step.total)));
-  return {
-    node,
-    total,
-    own,
-    below,
-    blocks: blocksOf(
-      node,
-      included.map((step) => step.node),
-    ),
-  };
+  const processes = Math.max(1, loops(input) / loops(gather));
+  /** Only EXPLAIN VERBOSE has them. @type {number[]} */
+  const workers = (input.node.Workers ?? []).map(timeOf).filter(Boolean);
+  const leader = workers.length > 0 ? all - sum(workers, (time) => time) : 0;
+  const busiest = steps.reduce((most, step) => Math.max(most, step.total.time / Math.min(processes, loops(step) || 1)), Math.max(leader, ...workers));
+  const elapsed = Math.min(busiest, all, gather.own.time);
+  take('time', all - elapsed, [steps]);
+  gather.own.time -= elapsed;
 }

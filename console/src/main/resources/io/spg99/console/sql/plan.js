@@ -2,18 +2,23 @@
 
 import { html, nothing } from 'lit-html';
 import { count, milliseconds, size } from '../ui/format.js';
-import { allSteps, blocksOf, stepOf } from './plan-steps.js';
+import { estimatedSteps } from './plan-costs.js';
+import { measuredSteps } from './plan-steps.js';
+import { allSteps, BLOCK_KINDS, sum } from './plan-tree.js';
 import { t } from '../ui/words.js';
 import '../data/words-data.js';
 
-/** @typedef {import('./plan-steps.js').Node} Node */
-/** @typedef {import('./plan-steps.js').Step} Step */
+/** @typedef {import('./plan-tree.js').Node} Node */
+/** @typedef {import('./plan-costs.js').Estimate} Step */
 
 /** What is told of a step, beside its name and cost. */
 const DETAILS = [
   ...['Subplan Name', 'Join Type', 'Index Cond', 'Recheck Cond', 'Hash Cond', 'Merge Cond', 'Join Filter', 'Filter', 'Sort Key', 'Group Key'],
-  ...['Sort Method', 'Rows Removed by Filter', 'Rows Removed by Join Filter', 'Heap Fetches', 'Workers Launched'],
+  ...['Sort Method', 'Heap Fetches', 'Workers Launched'],
 ];
+
+/** PostgreSQL gives these as the mean of one loop. */
+const REMOVED = ['Rows Removed by Index Recheck', 'Rows Removed by Filter', 'Rows Removed by Join Filter'];
 
 const BLOCK_BYTES = 8192;
 
@@ -33,10 +38,22 @@ export function planOf({ fields, rows }) {
   }
 }
 
-/** @param {Record<string, number>} blocks */
-function blocksView(blocks) {
-  const parts = Object.entries(blocks).flatMap(([kind, number]) => (number > 0 ? t(`plan_${kind}`, { count: count(number), size: size(number * BLOCK_BYTES) }) : []));
+/** @param {Step[]} steps */
+function blocksView(steps) {
+  const parts = BLOCK_KINDS.flatMap((kind) => {
+    const number = Math.round(sum(steps, ({ own }) => own[kind] ?? 0));
+    return number > 0 ? t(`plan_${kind}`, { count: count(number), size: size(number * BLOCK_BYTES) }) : [];
+  });
   return parts.length > 0 ? html`<p class="buffers"><small>${t('plan_buffers')}</small> ${parts.join(', ')}</p>` : nothing;
+}
+
+/** Writes the rows of all loops. @param {number} mean @param {number} loops @param {number} unit to which PostgreSQL has rounded the mean */
+function rowsText(mean, loops, unit) {
+  const rounding = Math.floor((loops * unit) / 2);
+  if (rounding === 0) {
+    return count(Math.round(mean * loops));
+  }
+  return mean === 0 ? `≤ ${count(rounding)}` : `≈ ${count(Math.round(mean * loops))}`;
 }
 
 /** @param {Node} node */
@@ -46,62 +63,79 @@ function rowsView(node) {
     return html`<span>${loops === 0 ? t('plan_never') : t('sql_rows', { count: count(node['Plan Rows'] ?? 0) })}</span>`;
   }
   const expected = node['Plan Rows'] === undefined ? '' : ` (${t('plan_expected', { count: count(node['Plan Rows'] * loops) })})`;
-  return html`<span>${t('sql_rows', { count: count(Math.round(node['Actual Rows'] * loops)) })}${expected}</span>
+  // PostgreSQL 18 has added both the field and the decimals.
+  const unit = 'Disabled' in node ? 0.01 : 1;
+  return html`<span>${t('sql_rows', { count: rowsText(node['Actual Rows'], loops, unit) })}${expected}</span>
     ${loops > 1 ? html`<span>${t('plan_loops', { count: count(loops) })}</span>` : nothing}`;
+}
+
+/** @param {Node} node */
+function titleView(node) {
+  if (node['Trigger Name'] || node['Constraint Name']) {
+    return html`<b>${t('plan_trigger')}</b> <code>${node['Constraint Name'] ?? node['Trigger Name']}, ${node.Relation}</code>
+      <span>${t('plan_calls', { count: count(node.Calls) })}</span>`;
+  }
+  if (!node['Node Type']) {
+    return html`<b>${t('plan_outside')}</b> <span>${t('plan_outside_hint')}</span>`;
+  }
+  const of = [node['Index Name'], node['Relation Name'] ?? node['CTE Name'] ?? node['Function Name']].filter(Boolean).join(', ');
+  const name = node['Node Type'] === 'ModifyTable' ? node.Operation : `${node['Parallel Aware'] ? 'Parallel ' : ''}${node['Node Type']}`;
+  return html`<b>${name}</b> ${of ? html`<code>${of}</code>` : nothing} ${rowsView(node)}`;
+}
+
+/** @param {Node} node */
+function detailsView(node) {
+  const details = [
+    ...DETAILS.filter((name) => node[name] !== undefined).map((name) => [name, [node[name]].flat().join(', ')]),
+    ...REMOVED.filter((name) => node[name] !== undefined).map((name) => [name, rowsText(node[name], node['Actual Loops'], 1)]),
+  ];
+  return details.map(([name, value]) => html`<p><small>${name}</small> <code>${value}</code></p>`);
 }
 
 /**
  * @param {Step} step
- * @param {number} total of all steps
- * @param {Step | undefined} worst
+ * @param {{total: number, worst: Step | undefined, isTimed: boolean}} whole
  * @returns {unknown}
  */
-function stepView(step, total, worst) {
-  const { node, own, blocks, below } = step;
-  const isTimed = node['Actual Total Time'] !== undefined;
-  const of = [node['Index Name'], node['Relation Name'] ?? node['CTE Name'] ?? node['Function Name']].filter(Boolean).join(', ');
-  const name = node['Node Type'] === 'ModifyTable' ? node.Operation : `${node['Parallel Aware'] ? 'Parallel ' : ''}${node['Node Type']}`;
-  const share = `${Math.round((100 * own) / (total || 1))}%`;
+function stepView(step, whole) {
+  const { node, own, below } = step;
+  const { total, worst, isTimed } = whole;
+  const share = `${Math.round((100 * own.time) / (total || 1))}%`;
   return html`<li>
     <div class="step ${step === worst ? 'worst' : ''}">
-      <b>${name}</b> ${of ? html`<code>${of}</code>` : nothing} ${rowsView(node)}
+      ${titleView(node)}
       ${step === worst ? html`<small class="tag">${t(isTimed ? 'plan_slowest' : 'plan_costliest')}</small>` : nothing}
       <span class="share">
-        ${isTimed ? `${milliseconds(own)} · ${share}` : share}
-        <meter min="0" max=${total || 1} value=${own} title=${t('plan_share')} aria-label=${t('plan_share')}></meter>
+        ${isTimed ? `${milliseconds(Number(own.time.toFixed(3)))} · ${share}` : share}
+        <meter min="0" max=${total || 1} value=${own.time} title=${t('plan_share')} aria-label=${t('plan_share')}></meter>
       </span>
     </div>
-    ${DETAILS.filter((one) => node[one] !== undefined).map((one) => html`<p><small>${one}</small> <code>${[node[one]].flat().join(', ')}</code></p>`)}
-    ${blocksView(blocks)} ${below.length ? html`<ul>${below.map((one) => stepView(one, total, worst))}</ul>` : nothing}
+    ${detailsView(node)} ${blocksView([step])} ${below.length ? html`<ul>${below.map((one) => stepView(one, whole))}</ul>` : nothing}
   </li>`;
 }
 
-/** The time that is in no step. @param {Node} plan */
-function extrasView({ Triggers: triggers = [], JIT: jit }) {
-  const lines = [
-    .../** @type {Node[]} */ (triggers).flatMap((one) =>
-      one.Time === undefined ? [] : t('plan_trigger', { name: one['Constraint Name'] ?? one['Trigger Name'], time: milliseconds(one.Time), count: count(one.Calls) }),
-    ),
-    ...(jit?.Timing ? [t('plan_jit', { time: milliseconds(jit.Timing.Total) })] : []),
-  ];
-  return lines.map((line) => html`<p>${line}</p>`);
+/** @param {Node} plan of one query */
+function queryView(plan) {
+  const { 'Execution Time': time, 'Planning Time': planning, Plan: root, JIT: jit } = plan;
+  const isTimed = root['Actual Total Time'] !== undefined;
+  const top = isTimed ? measuredSteps(plan) : estimatedSteps(root);
+  /** @type {Step[]} */
+  const listed = isTimed ? [...top.below, { ...top, below: [] }] : [top];
+  const steps = listed.flatMap(allSteps);
+  const total = sum(steps, ({ own }) => own.time);
+  const worst = steps.length > 1 && total > 0 ? steps.reduce((one, other) => (other.own.time > one.own.time ? other : one)) : undefined;
+  return html`<section class="result plan" aria-label=${t('sql_explain')}>
+    <header>
+      <b>${t('plan')}</b> <span>${time === undefined ? t('plan_cost', { cost: count(root['Total Cost'] ?? 0) }) : t('plan_execution', { time: milliseconds(time) })}</span>
+      ${planning === undefined ? nothing : html`<span>${t('plan_planning', { time: milliseconds(planning) })}</span>`} ${blocksView(steps)}
+    </header>
+    <ul>${listed.map((step) => stepView(step, { total, worst, isTimed }))}</ul>
+    ${jit?.Timing ? html`<p>${t('plan_jit', { time: milliseconds(jit.Timing.Total) })}</p>` : nothing}
+  </section>`;
 }
 
-/** @param {any} plans one for each query */
+/** @param {any} plans one for each query; PostgreSQL gives only a word for a statement such as REFRESH */
 export function planView(plans) {
-  return html`${plans.filter((/** @type {Node} */ plan) => plan.Plan).map((/** @type {Node} */ plan) => {
-    const { 'Execution Time': time, 'Planning Time': planning, Plan: root } = plan;
-    const first = stepOf(root);
-    const steps = allSteps(first);
-    const total = steps.reduce((sum, { own }) => sum + own, 0);
-    const worst = steps.length > 1 && total > 0 ? steps.reduce((one, other) => (other.own > one.own ? other : one)) : undefined;
-    return html`<section class="result plan" aria-label=${t('sql_explain')}>
-      <header>
-        <b>${t('plan')}</b> <span>${time === undefined ? t('plan_cost', { cost: count(root['Total Cost'] ?? 0) }) : t('plan_execution', { time: milliseconds(time) })}</span>
-        ${planning === undefined ? nothing : html`<span>${t('plan_planning', { time: milliseconds(planning) })}</span>`} ${blocksView(blocksOf(root))}
-      </header>
-      <ul>${stepView(first, total, worst)}</ul>
-      ${extrasView(plan)}
-    </section>`;
-  })}`;
+  const planned = plans.filter((/** @type {Node} */ plan) => plan.Plan);
+  return planned.length > 0 ? html`${planned.map(queryView)}` : html`<p class="run-note" role="status">${t('plan_none')}</p>`;
 }

@@ -8,6 +8,7 @@ import { count } from '../ui/format.js';
 import { askToSave, historyView } from './history.js';
 import { KeptQueries } from './kept.js';
 import { planOf, planView } from './plan.js';
+import { hasSeveralStatements, requestPlan, wouldChange } from './plan-request.js';
 import { isBackslashCommand, KNOWN_COMMANDS, runBackslashCommand } from './psql.js';
 import { resultView } from './results.js';
 import { mayWrite } from '../api/rights.js';
@@ -22,15 +23,6 @@ import '../data/words-data.js';
 
 /** Of each result. */
 const MAX_ROWS = 1000;
-
-const EXPLAIN = 'EXPLAIN (FORMAT JSON) ';
-const ANALYZE = 'EXPLAIN (ANALYZE, BUFFERS, FORMAT JSON) ';
-
-/** The buttons put their own EXPLAIN in the place of the user's. */
-const TYPED_EXPLAIN = /^\s*explain\b(?:\s*\((?!\s*(?:select|with|values|table)\b)[^()]*\)|(?:\s+(?:analy[sz]e|verbose)\b)*)/i;
-
-/** PostgreSQL's error for a write in a read-only transaction. */
-const READ_ONLY = '25006';
 
 /** Statements other than SET whose effect ends with the session. */
 const CREATES_TEMPORARY = /\bcreate\s+(?:local\s+)?temp(?:orary)?\b/i;
@@ -155,7 +147,7 @@ class SqlPage {
 
   explain() {
     const chosen = this.editor.chosen();
-    return this.ask((signal) => this.fetchPlan(EXPLAIN, chosen, true, signal));
+    return this.ask((signal) => this.fetchPlan('estimate', chosen, signal));
   }
 
   /** A statement is first run read-only. If PostgreSQL refuses that, the user decides whether it may write and be rolled back. */
@@ -164,8 +156,8 @@ class SqlPage {
     const { readOnly } = this;
     let writes = false;
     await this.ask(async (signal) => {
-      const isDone = await this.fetchPlan(ANALYZE, chosen, true, signal);
-      writes = !readOnly && this.answer?.error?.code === READ_ONLY;
+      const isDone = await this.fetchPlan('read', chosen, signal);
+      writes = !readOnly && wouldChange(this.answer?.error);
       return isDone;
     });
     if (!writes || !this.editor.place.isConnected) {
@@ -176,7 +168,7 @@ class SqlPage {
     this.editor.clearError();
     update();
     const analyzeWrite = async (/** @type {AbortSignal} */ signal) => {
-      const isDone = await this.fetchPlan(ANALYZE, chosen, false, signal);
+      const isDone = await this.fetchPlan('write', chosen, signal);
       this.note = isDone ? 'sql_analyze_rolled_back' : '';
       return isDone;
     };
@@ -190,24 +182,18 @@ class SqlPage {
   }
 
   /**
-   * Commits nothing. PostgreSQL refuses a text with several statements, of which all but the first would run.
-   *
-   * @param {string} explain the command with its options
+   * @param {import('./plan-request.js').PlanMode} mode
    * @param {{text: string, start: number}} chosen
-   * @param {boolean} readOnly
    * @param {AbortSignal} signal
    */
-  async fetchPlan(explain, chosen, readOnly, signal) {
-    const text = chosen.text.replace(TYPED_EXPLAIN, '');
-    const found = await runSql(this.path, { queries: [{ query: explain + text }, { query: 'ROLLBACK' }], read_only: readOnly }, signal);
-    if (found.code) {
-      const error = { ...found, position: found.position && String(Number(found.position) - explain.length) };
+  async fetchPlan(mode, { text, start }, signal) {
+    const { plans, error } = await requestPlan(this.database, text, mode, signal);
+    this.plan = plans;
+    if (error) {
       this.answer = { results: [], notices: [], error };
-      this.editor.markError(text, chosen.start + chosen.text.length - text.length, error);
-    } else {
-      this.plan = found.results[0].rows[0]['QUERY PLAN'];
+      this.editor.markError(text, start, error);
     }
-    return !found.code;
+    return !error;
   }
 
   /** @param {(signal: AbortSignal) => Promise<boolean>} work tells whether all of it went well */
@@ -277,11 +263,16 @@ class SqlPage {
         <p class="hint" role="status">${this.summary}</p>
       </div>
       <div class="output">
-        ${this.export.problemView()} ${this.problem ? html`<p class="problem" role="alert">${why(this.problem)}</p>` : nothing}
+        ${this.exportProblemView()} ${this.problem ? html`<p class="problem" role="alert">${why(this.problem)}</p>` : nothing}
         ${this.outputView()}
       </div>
       ${historyView(this.queries, (text) => this.editor.replace(text))}
     </section>`;
+  }
+
+  exportProblemView() {
+    const { problem } = this.export;
+    return problem instanceof ApiError && hasSeveralStatements(problem.body) ? this.errorView(problem.body) : this.export.problemView();
   }
 
   outputView() {
@@ -307,6 +298,9 @@ class SqlPage {
 
   /** @param {SqlError} error */
   errorView(error) {
+    if (hasSeveralStatements(error)) {
+      return html`<p class="problem" role="alert">${t('sql_several')}</p>`;
+    }
     const place = error.position ? html`<button class="quiet small" @click=${() => this.editor.showError()}>${t('sql_show_place')}</button>` : nothing;
     return html`<div class="card problem" role="alert">
       <p>${errorKind(error)}</p>

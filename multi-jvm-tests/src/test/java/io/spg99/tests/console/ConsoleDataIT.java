@@ -226,6 +226,38 @@ class ConsoleDataIT {
         browser.see(".plan .buffers", "found in memory");
         browser.see(".run-note", "rolled back");
         assertEquals("1 2", tabs.sql(state));
+
+        tabs.type("-- a copy\nEXPLAIN CREATE TABLE copied AS TABLE measured");
+        browser.click("button:enabled", "Analyze");
+        browser.click("dialog button", "Run and roll back");
+        browser.see(".step", "Outside the plan");
+        assertEquals("t", tabs.sql("SELECT to_regclass('copied') IS NULL"));
+    }
+
+    @Test
+    void givenLoopsAndAForeignKey_whenAnalyzed_thenTheFiguresAreTotalsAndTheTriggerIsAStep() {
+        tabs.sql("""
+                CREATE TABLE author AS SELECT generate_series(1, 10) AS id; ALTER TABLE author ADD PRIMARY KEY (id);
+                CREATE TABLE book (author int REFERENCES author); INSERT INTO book SELECT 1 FROM generate_series(1, 70)""");
+        tabs.open("sql");
+        tabs.type("DELETE FROM author WHERE id > 1 AND (SELECT count(*) FROM book WHERE author = id) = 0");
+        browser.click("button:enabled", "Analyze");
+        browser.click("dialog button", "Run and roll back");
+        browser.see(".plan p", "Rows Removed by Filter ≈ 630");
+        browser.see(".step", "Trigger book_author_fkey, author");
+    }
+
+    @Test
+    void givenTwoStatements_whenAButtonForOneIsPressed_thenTheTabSaysWhatToDo() {
+        tabs.open("sql");
+        for (String button : List.of("Explain", "Analyze", "Export CSV")) {
+            tabs.type("REFRESH MATERIALIZED VIEW absent");
+            browser.click(".sql button:enabled", "Explain");
+            browser.see("[role=status]", "no plan for this statement");
+            tabs.type("SELECT 1; SELECT 2");
+            browser.click(".sql button:enabled", button);
+            browser.see("[role=alert]", "The text has several statements");
+        }
     }
 
     @Test

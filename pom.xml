@@ -178,6 +178,11 @@
         <artifactId>codemirror</artifactId>
         <version>5.65.21</version>
       </dependency>
+      <dependency>
+        <groupId>org.webjars.npm</groupId>
+        <artifactId>papaparse</artifactId>
+        <version>5.5.3</version>
+      </dependency>
 
       <dependency>
         <groupId>org.postgresql</groupId>

@@ -17,6 +17,7 @@ test('a date with the name of its month has one reading', () => {
     ['2026-03-14', '14 Mar 2026', '14-Mar-26', '14-MAR-2026', '14/Mar/26', '14MAR2026', '14 March 2026', '14 March, 2026', '14th of March 2026'],
     ['2026-03-14', 'Mar 14, 2026', 'Mar. 14 2026', 'March 14th, 2026', 'Mar-14-26', 'Saturday, March 14, 2026', '2026-Mar-14', '2026 March 14'],
     ['2026-03-14', '14 марта 2026', '14 марта 2026 г.', '14 мар. 2026\u202fг.', '14.мар.26', '«14» Марта 2026 года', 'суббота, 14 марта 2026 г.'],
+    ['2026-03-14', '14. März 2026', '14. Mrz. 26', 'Samstag, 14. März 2026', '14 mars 2026', 'samedi 14 mars 2026'],
     ['2026-09-01', '1 Sept 2026', '1st Sep. 2026', '01\u00a0сент.\u00a02026', '1-го сентября 2026г', '1  СЕН  26'],
     ['2026-03-14 14:05', '14 Mar 2026 14:05', 'Mar 14, 2026, 2:05 PM', 'March 14, 2026 at 2:05\u202fp.m.', '14 марта 2026 г. в 14:05'],
     ['2026-03-14 00:00', '14 Mar 2026 12 AM', '14-Mar-26 0:00'],
@@ -34,7 +35,7 @@ test('a date with the name of its month has one reading', () => {
 test('what lacks a part, or is not in the calendar, is no date', () => {
   const incomplete = ['Mar-26', '14-Mar', 'March 2026', 'Mar 2026', 'май 2026', '14 Mar 10:05', '14 Mar 10:05:00', 'Mar 14 10:05:00', '14 Mar 202'];
   const impossible = ['31 Apr 2026', '29 Feb 2026', '29-Feb-1900', '0 Mar 2026', '2026-02-30', '31/06/2026', '1 Jan 0000'];
-  const words = ['14 Ma 2026', '14 ма 2026', '14 Marks 2026', '3 mayors 20', '12 Main 14', '14 Mar 2026 or later', '1 Mar 2026 - 2 Mar 2026'];
+  const words = ['14 jui 2026', '14 Ma 2026', '14 ма 2026', '14 Marks 2026', '3 mayors 20', '12 Main 14', '14 Mar 2026 or later', '1 Mar 2026 - 2 Mar 2026'];
   for (const cell of [...incomplete, ...impossible, ...words]) {
     assert.deepEqual(dateReadings(cell), { dmy: undefined, mdy: undefined }, cell);
   }
@@ -58,7 +59,7 @@ test('the user decides what the cell leaves open', () => {
 });
 
 test(`random moments come back as Intl has written them, with seed ${process.env.SEED}`, () => {
-  const formats = ['en-US', 'en-GB', 'en-AU', 'en-IN', 'ru-RU'].flatMap((locale) =>
+  const formats = ['en-US', 'en-GB', 'en-AU', 'en-IN', 'ru-RU', 'fr-FR'].flatMap((locale) =>
     ['medium', 'long', 'full'].flatMap((dateStyle) =>
       [undefined, 'short', 'medium'].map((timeStyle) => ({
         format: new Intl.DateTimeFormat(locale, { dateStyle, timeStyle, timeZone: 'UTC' }),

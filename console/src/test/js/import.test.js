@@ -1,72 +1,144 @@
 // Files as spreadsheets save them, from their bytes to what COPY gets. ModulesTest runs this beside the modules.
 
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { findSheet } from './csv/sheet.js';
-import { decode, findEncoding, records } from './csv/spreadsheet.js';
-import { findConventions, listChanges, MAX_CHANGES, prepare, survey } from './csv/upload.js';
+import { contentOf } from './csv/cells.js';
+import { readDate } from './csv/dates.js';
+import { isTaken, proposeNames } from './csv/names.js';
+import { unchangedValues } from './csv/rounding.js';
+import { readRecords } from './csv/spreadsheet.js';
+import { listChanges, MAX_CHANGES } from './csv/upload.js';
 import { valueFor } from './csv/values.js';
+import { read, tableOf } from './import-dialog.js';
 
-const CATEGORIES = { text: 'S', bigint: 'N', numeric: 'N', boolean: 'B', date: 'D', timestamp: 'D', timestamptz: 'D' };
-
-/** As the dialog does it for a new table. */
-async function read(file, chosen = {}) {
-  const bytes = Buffer.from(file);
-  const text = decode(bytes, findEncoding(bytes));
-  const sheet = findSheet(text, [], true);
-  const found = await survey(sheet);
-  const types = found.columns.map(({ type }) => type);
-  const targets = found.names.map((name, i) => ({ name, category: CATEGORIES[types[i]], type: types[i] }));
-  const reading = [sheet, targets, { ...findConventions(found, targets, sheet.delimiter), ...chosen }];
-  const { body, lines, changes } = await prepare(...reading);
-  return { csv: await body.text(), lines, types, changes, reading };
+const { SEED, SAMPLES } = process.env;
+let state = Number(BigInt.asUintN(30, BigInt(SEED))) + 1;
+function below(limit) {
+  state = (state * 48271) % 2147483647;
+  return state % limit;
 }
+const pick = (choices) => choices[below(choices.length)];
+const many = (most, make) => Array.from({ length: below(most) }, make);
 
+const rowsOf = async (content, user) => (await read(content, user)).rows;
+const messageOf = async (content, user) => (await read(content, user)).message;
 const windows1251 = (text) => Buffer.from([...text].map((letter) => (letter < '\x80' ? letter.charCodeAt(0) : letter.charCodeAt(0) - 0x350)));
 
+const RUSSIAN = 'имя;сумма;день\r\n"Анна; ""А""\nБ";1 234,5;31.01.2026\r\nИван;;01.02.2026\r\n';
+const TABS = 'имя\tсумма\tдень\n"Анна; ""А""\nБ"\t1234.5\t2026-01-31\nИван\t\t2026-02-01';
+const ROWS = '"Анна; ""А""\nБ",1234.5,2026-01-31\nИван,,2026-02-01\n';
+
 test('every way to save a sheet gives the same rows', async () => {
-  const expected = '"имя","сумма","день"\n"Анна; ""А""\nБ","1234.5","2026-01-31"\n"Иван",,"2026-02-01"\n';
-  const russian = 'имя;сумма;день\r\n"Анна; ""А""\nБ";1 234,5;31.01.2026\r\nИван;;01.02.2026\r\n';
-  const tabs = 'имя\tсумма\tдень\n"Анна; ""А""\nБ"\t1234.5\t2026-01-31\nИван\t\t2026-02-01';
   for (const file of [
-    russian,
-    `\ufeff${russian};;\r\n\r\n`,
-    windows1251(russian),
-    `sep=;\r\n${russian}`,
-    `Отчёт;;\r\n;;\r\n${russian}`,
-    russian.replaceAll('\r\n', ';\r'),
-    tabs,
-    Buffer.from(`\ufeff${tabs}`, 'utf16le'),
-    Buffer.from(`\ufeff${tabs}`, 'utf16le').swap16(),
-    Buffer.from(tabs, 'utf16le'),
+    RUSSIAN,
+    `\ufeff${RUSSIAN};;\r\n\r\n`,
+    `sep=;\r\n${RUSSIAN}\x1a`,
+    `Отчёт;;\r\n;;\r\n${RUSSIAN}`,
+    RUSSIAN.replaceAll('\r\n', ';\r'),
+    RUSSIAN.replace('\r\n', '\n'),
+    TABS,
     'имя,сумма,день\n"Анна; ""А""\nБ","1,234.5",1/31/2026\nИван,,2/1/26\n',
+    'имя, сумма, день\n"Анна; ""А""\nБ", "1,234.5", 1/31/2026\nИван, , 2/1/26\n',
   ]) {
-    assert.equal((await read(file)).csv, expected, String(file));
+    const { names, rows, message } = await read(file);
+    assert.deepEqual([message, names, rows], ['', ['имя', 'сумма', 'день'], ROWS], file);
   }
-  assert.equal((await read(Buffer.from('name;city\nJosé;Köln\nà;Größe\n', 'latin1'))).csv, '"name","city"\n"José","Köln"\n"à","Größe"\n');
-  assert.equal((await read('amount\n1,5\n2,25\n')).csv, '"amount"\n"1.5"\n"2.25"\n');
+});
+
+test('a space after each delimiter is no part of a value, with or without quotes', async () => {
+  assert.equal(await rowsOf('a, b, c\nx, "y, "" z", 1\nx,"y,  z", 2\n5" disk, y,3\n, ", y", 4\n'), 'x,"y, "" z",1\nx,"y,  z",2\n"5"" disk",y,3\n,", y",4\n');
+});
+
+test('a file in another encoding is read once the user has chosen that', async () => {
+  for (const [encoding, file, rows = ROWS] of [
+    ['windows-1251', windows1251(RUSSIAN)],
+    ['utf-16le', Buffer.from(`\ufeff${TABS}`, 'utf16le')],
+    ['utf-16be', Buffer.from(`\ufeff${TABS}`, 'utf16le').swap16()],
+    ['utf-16le', Buffer.from('a;b\nx;y\n', 'utf16le'), 'x,y\n'],
+    ['windows-1252', Buffer.from('name;city\nJosé \x80;Köln\n', 'latin1'), 'José €,Köln\n'],
+  ]) {
+    assert.match(await messageOf(file), /another encoding|choose the encoding UTF-16/, encoding);
+    assert.equal(await rowsOf(file, { encoding }), rows, encoding);
+  }
+});
+
+// LibreOffice 7.4 has saved the sheet in expected.csv as shown, once for each locale setting. Its cells had formats of numbers and dates.
+test('a sheet that LibreOffice has saved with German, French and American settings gives one table', async () => {
+  const expected = readFileSync(`${SAMPLES}/libreoffice/expected.csv`, 'utf8');
+  for (const [name, forms, encoding] of [
+    ['de-DE', { 3: 'comma', 4: 'comma' }, 'windows-1252'],
+    ['fr-FR', { 3: 'comma', 6: 'dmy' }],
+    ['en-US', { 3: 'point', 4: 'point', 6: 'mdy' }],
+  ]) {
+    const file = readFileSync(`${SAMPLES}/libreoffice/${name}.csv`);
+    assert.match(await messageOf(file, { encoding }), /column “weight”/, name);
+    const { types, rows } = await read(file, { encoding, forms });
+    assert.equal(types, 'text text numeric numeric numeric numeric date date date timestamp boolean', name);
+    assert.equal(rows.toLowerCase(), expected.toLowerCase(), name);
+  }
+});
+
+test('each column has its own conventions, and none decides for another', async () => {
+  assert.equal(
+    await rowsOf('a;b;c;d\n1,250;1,250;01/02/2026;01/02/2026\n1.5;1,5;13/02/2026;02/13/2026\n'),
+    '1250,1.250,2026-02-01,2026-01-02\n1.5,1.5,2026-02-13,2026-02-13\n',
+  );
+  const file = 'part;kg;sent;due\n1.1;1,250;13/02/2026;01/02/2026\n';
+  assert.match(await messageOf(file), /^Line 2, column “kg”: “1,250” can be/);
+  assert.match(await messageOf(file, { forms: { 1: 'comma' } }), /^Line 2, column “due”/);
+  assert.equal(await rowsOf(file, { forms: { 1: 'comma', 3: 'mdy' } }), '1.1,1.250,2026-02-13,2026-01-02\n');
+  await assert.rejects((await read(file)).job.send('public'), /column “kg”/);
+  assert.match(await messageOf('a;b\nx;1,250\ny;1,5\nz;2.5\n', { forms: { 1: 'comma' } }), /^Line 4, column “b”: “2.5” does not have the form/);
+});
+
+test('1.234 is a fraction without a question only in an export of the same table', async () => {
+  const file = 'a,b\r\nx,1.234\r\n';
+  assert.equal(await rowsOf(file, { table: tableOf({ a: 'text', b: 'numeric' }) }), 'x,1.234\n');
+  for (const table of [undefined, tableOf({ a: 'text', b: 'bigint' })]) {
+    assert.match(await messageOf(file, { table }), /“1.234” can be/);
+  }
+});
+
+test("a spreadsheet's file with CRLF is not taken for an export", async () => {
+  const file = "a ,b\r\n'+1, 5\r\n+2, \r\n,\r\n";
+  assert.match(await messageOf(file), /empty rows/);
+  const { names, types, rows } = await read(file, { blank: 'leave' });
+  assert.deepEqual([names, types, rows], [['a', 'b'], 'text bigint', "'+1,5\n+2,\n"]);
+  const table = tableOf({ a: 'mood', b: 'uuid' });
+  table.columns[0].choices = ['calm'];
+  assert.equal(await rowsOf('a,b\r\ncalm , 1\r\n', { table }), 'calm,1\n');
+});
+
+test('a new table from an export has its types', async () => {
+  const id = '123e4567-e89b-12d3-a456-426614174000';
+  assert.equal((await read(`a,b,c,d\r\nf,t,${id},-$5.00\r\n`)).types, 'boolean boolean uuid numeric');
+});
+
+test('amounts are numbers only if they have one currency', async () => {
+  const { types, rows } = await read('a;b\n1.234,50 €;5 €\n-2,00 €;$5\n');
+  assert.deepEqual([types, rows], ['numeric text', '1234.50,5 €\n-2.00,$5\n']);
 });
 
 test('dates with the name of the month make columns of dates', async () => {
-  const { csv, types } = await read('a;b;c\n14 Mar 2026;14-Mar-26 2:05 PM;Sat, 14 Mar 2026 14:05:00 GMT\n1 мая 2026 г.;Mar 15, 2026;1 May 2026 9:00 UTC+3\n');
-  assert.deepEqual(types, ['date', 'timestamp', 'timestamptz']);
-  assert.equal(csv, '"a","b","c"\n"2026-03-14","2026-03-14 14:05","2026-03-14 14:05:00+00:00"\n"2026-05-01","2026-03-15","2026-05-01 09:00+03:00"\n');
-  assert.equal((await read('x,14 Mar 2026\ny,15 Mar 2026\n')).csv.split('\n').length, 4, 'a first row with a date is no header');
-  assert.match((await read('a\n14-Mar-65\n', { firstYear: 1927 })).csv, /"1965-03-14"/);
-  assert.match((await read('a\n26-Mar-14\n', { date: 'ymd' })).csv, /"2026-03-14"/);
+  const { rows, types } = await read('a;b;c\n14 Mar 2026;14-Mar-26 2:05 PM;Sat, 14 Mar 2026 14:05:00 GMT\n1 мая 2026 г.;Mar 15, 2026;1 May 2026 9:00 UTC+3\n');
+  assert.equal(types, 'date timestamp timestamptz');
+  assert.equal(rows, '2026-03-14,2026-03-14 14:05,2026-03-14 14:05:00+00:00\n2026-05-01,2026-03-15,2026-05-01 09:00+03:00\n');
+  assert.equal(await rowsOf('a\n14-Mar-65\n', { firstYear: 1927 }), '1965-03-14\n');
+  assert.equal(await rowsOf('a\n26-Mar-14\n', { forms: ['ymd'] }), '2026-03-14\n');
   // A name says nothing about the order of another cell's numbers.
-  await assert.rejects(read('a\n14 Mar 2026\n01/02/2026\n'), { word: 'csv_which_date', parts: { line: 3, column: 'a', value: '01/02/2026' } });
+  assert.match(await messageOf('a\n14 Mar 2026\n01/02/2026\n'), /^Line 3, column “a”: “01\/02\/2026”/);
 });
 
 test('digits and empty texts are kept', async () => {
-  const { csv, types } = await read('zip,big,phone,note,ok\n01234,123456789012345678901.10,+4912,"",ЛОЖЬ\n99999,1,+1,,TRUE\n');
-  assert.deepEqual(types, ['text', 'numeric', 'text', 'text', 'boolean']);
-  assert.equal(csv.split('\n').slice(1).join('|'), '"01234","123456789012345678901.10","+4912","","false"|"99999","1","+1",,"TRUE"|');
+  const { rows, types } = await read('zip,big,phone,note,ok\n01234,123456789012345678901.10,+4912,"",ЛОЖЬ\n99999,1,+1,,TRUE\n');
+  assert.equal(types, 'text numeric text text boolean');
+  assert.equal(rows, '01234,123456789012345678901.10,+4912,"",false\n99999,1,+1,,TRUE\n');
 });
 
 test('a column that may hold codes is text, unless one of its values can only be a number or a date', async () => {
-  const typeOf = async (...cells) => (await read(`a;b\n${cells.map((cell) => `x;${cell}\n`).join('')}`)).types[1];
-  for (const cells of [['192.168.100.101', '10.100.200.250'], ['101,102,103', '104', '105,106'], ['555 123 456'], ['12.345.678'], ['1.2.10'], ['f']]) {
+  const typeOf = async (...cells) => (await read(`a;b\n${cells.map((cell) => `x;${cell}\n`).join('')}`)).types.split(' ')[1];
+  for (const cells of [['192.168.100.101', '10.100.200.250'], ['101,102,103', '104', '105,106'], ['555 123 456'], ['12.345.678'], ['1.2.10'], ['f', 'm']]) {
     assert.equal(await typeOf(...cells), 'text', String(cells));
   }
   for (const cells of [['101,102,103', '1,500'], ['123.456.789', '100.000,50'], ['1 234 567'], ['123 456 789', '-100 200']]) {
@@ -76,62 +148,119 @@ test('a column that may hold codes is text, unless one of its values can only be
 });
 
 test('each value that differs from its cell is counted and listed', async () => {
-  const { changes, reading } = await read(`n;day;note\n1,5;2026-01-02; a\n2;3 Jan 2026;b\n${Array.from({ length: 200 }, (_, i) => `${i},25;;\n`).join('')}`);
-  assert.deepEqual(changes.map(({ count, first }) => [count, first.size]), [[201, MAX_CHANGES], [1, 1], [0, 0]]);
+  const { job } = await read(`n;day;note\n1,5;2026-01-02; a\n2;3 Jan 2026;b\n${Array.from({ length: 200 }, (_, i) => `${i},25;;\n`).join('')}`);
+  const { changes } = job.prepared;
+  assert.equal(changes.map(({ count, first }) => `${count}:${first.size}`).join(), `201:${MAX_CHANGES},1:1,0:0`);
   assert.deepEqual([...changes[1].first], [['3 Jan 2026', { line: 3, value: '2026-01-03' }]]);
-  const list = (await (await listChanges(reading, ['a', 'b', 'c', 'd'])).text()).split('\r\n');
+  const list = (await (await listChanges(job.decisions(job.found), ['a', 'b', 'c', 'd'])).text()).split('\r\n');
   assert.deepEqual([list.length, list[1], list.at(-2)], [204, '2,n,"1,5",1.5', '203,n,"199,25",199.25']);
 });
 
 test('what the type of a column would cut or round is done before, so that it is listed', () => {
-  const stored = (cell, category, type) => valueFor(cell, { name: 'a', category, type }, { number: 'point', date: 'dmy' }, 1);
-  assert.deepEqual(['1.005', '-9.999', '.004', '1.500', '007'].map((cell) => stored(cell, 'N', 'numeric(10,2)')), ['1.01', '-10.00', '0.00', '1.500', '7']);
+  const stored = (cell, category, type) => valueFor(cell, { name: 'a', category, type, convention: category === 'N' ? 'point' : 'dmy' }, {}, 1);
+  assert.equal(['1.005', '-9.999', '.004', '1.500', '007'].map((cell) => stored(cell, 'N', 'numeric(10,2)')).join(), '1.01,-10.00,0.00,1.500,7');
   assert.equal(stored('2.1.2026 10:00', 'D', 'date'), '2026-01-02');
   assert.equal(stored('2026-01-02 10:00:00+03', 'D', 'timestamp without time zone'), '2026-01-02 10:00:00');
   assert.equal(stored('2026-01-02 10:00:00+03', 'D', 'timestamp with time zone'), '2026-01-02 10:00:00+03');
 });
 
-test('a header can have numbers, if they are years or the names of the columns', () => {
-  const line = (text, names = []) => findSheet(text, names, true).headerLine;
-  assert.deepEqual([line('region;2025;2026\nnorth;10;11\n'), line('Sales\nRegion;1;2\nnorth;10;11\n', ['region', '1', '2'])], [1, 2]);
-  assert.deepEqual([line('north;2025;7\nsouth;10;11\n'), line('north,2025\r\nsouth,2026\r\n'), line('id,1\r\n5,6\r\n')], [0, 0, 1]);
-});
-
-test('the numbered columns of an export are its header, also for a new table', () => {
-  const sheet = (text, names = []) => findSheet(text, names, true);
-  for (const text of ['region,1,2\r\nnorth,10,11\r\n', '0,1,2\r\n5,6,7\r\n']) {
-    assert.deepEqual([sheet(text).headerLine, sheet(text).isExport], [1, true], text);
+test(`the short ways for usual cells agree with the long ones, with seed ${SEED}`, () => {
+  const digits = (most) => many(most, () => below(10)).join('');
+  const two = (limit) => String(below(limit)).padStart(2, '0');
+  const time = () => ` ${two(25)}:${two(61)}:${two(61)}${pick(['', `.${digits(9)}`])}${pick(['', `+${two(17)}`, '-05:30'])}`;
+  const kinds = [
+    [
+      'N',
+      () => `${pick(['', '-'])}${digits(12)}${pick(['', `.${digits(9)}`])}`,
+      'bigint,real,double precision,money,numeric'.split(',').concat('numeric(9,2)', 'numeric(9,-2)'),
+    ],
+    [
+      'D',
+      () => `202${below(5)}-${two(14)}-${two(33)}${pick(['', time()])}`,
+      ['date', 'timestamp', 'timestamptz', 'timestamp(0) with time zone', 'time(3) without time zone'],
+    ],
+  ];
+  for (let round = 0; round < 10_000; round++) {
+    const [category, make, types] = pick(kinds);
+    const [cell, target] = [make(), { category, type: pick(types), convention: pick(category === 'N' ? ['point', 'comma'] : ['dmy']) }];
+    if (unchangedValues(target)?.test(cell)) {
+      assert.equal(valueFor(cell, target, {}, 1), cell, target.type);
+    }
+    if (category === 'D' && readDate(cell, 'dmy')) {
+      assert.deepEqual(contentOf(cell).types, contentOf(cell.replace('-', '/')).types, cell);
+    } else if (category === 'D') {
+      assert.equal(contentOf(cell).kind, 'text', cell);
+    }
   }
-  const data = [sheet('north,1,2\r\nsouth,1,2\r\n'), sheet('north,1\r\nsouth,2\r\n'), sheet('north,1,2\r\nsouth,5,6\r\n', ['name', 'a', 'b'])];
-  assert.deepEqual(data.map(({ headerLine }) => headerLine), [0, 0, 0]);
 });
 
-test('what is ambiguous or broken is refused with its place', async () => {
-  await assert.rejects(read('a;b\nx;1,234\n'), { word: 'csv_which_number', parts: { line: 2, column: 'b', value: '1,234' } });
-  assert.match((await read('a;b\nx;1,234\n', { number: 'comma' })).csv, /"1\.234"/);
-  await assert.rejects(read('a,b\nx,01/02/2026\n'), { word: 'csv_which_date' });
-  await assert.rejects(read('a,b\n"x\ny",1\nz,"2\n'), { word: 'csv_bad_quote', parts: { line: 4, column: 2 } });
-  await assert.rejects(read('a,b\nx,1\nx,1\ny,2,3\n'), { word: 'csv_too_wide', parts: { line: 4, column: 3, count: 2 } });
-  await assert.rejects(read(Buffer.concat([Buffer.from('имя\nАнна\n'), Buffer.from([0xff])])), { word: 'csv_bad_encoding' });
-  await assert.rejects(read('PK\x03\x04'), { word: 'csv_workbook' });
-  await assert.rejects(read('a,b\n\n'), { word: 'csv_empty' });
+test('a header can have numbers and dates, and the user is asked if it looks like the rows below', async () => {
+  const line = async (content, table) => {
+    const { headerLine, doubt } = (await read(content, { table })).job.sheet;
+    return doubt ?? headerLine;
+  };
+  for (const content of ['region;2025;2026\nnorth;10;11\n', 'item,2026-01-01,2026-02-01\ntea,10,11\n', 'name;14.03.2026\nAnn;late\n']) {
+    assert.equal(await line(content), 1, content);
+  }
+  for (const content of ['north;2025;7\nsouth;10;11\n', 'region,1,2\r\nnorth,10,11\r\n', 'x,14 Mar 2026\ny,15 Mar 2026\n']) {
+    assert.equal(await line(content), 'header', content);
+  }
+  assert.equal(await line('Sales;;\nRegion;1;2\nnorth;10;11\n', tableOf({ region: 'text', 1: 'bigint', 2: 'bigint' })), 2);
+  assert.equal(await line('north,1\r\nsouth,2\r\n', tableOf({ name: 'text', n: 'bigint' })), 0);
+  assert.equal(await rowsOf("region,10,20\r\n'=north,5,6\r\n,,\r\n", { header: 1, blank: 'keep' }), '=north,5,6\n,,\n');
 });
 
-test('each line that COPY counts leads to a line of the file', async () => {
-  assert.deepEqual((await read('Title\n\na,b\n"x\ny",1\n\nz,2\n')).lines, [0, 3, 4, 4, 7]);
+test('the user is asked for a delimiter that the library does not find', async () => {
+  assert.match(await messageOf('Title\n\na;b\nx;1\n'), /delimiter is unclear/);
+  assert.equal(await rowsOf('Title\n\na;b\nx;1\n', { delimiter: ';' }), 'x,1\n');
+  assert.match(await messageOf('amount\n1,5\n2,25\n'), /delimiter/);
+  assert.equal(await rowsOf('amount\n1,5\n2,25\n', { delimiter: ';' }), '1.5\n2.25\n');
+  assert.equal(await rowsOf('amount\n"1,5"\n'), '1.5\n');
 });
 
-test(`random cells come back as they were written, with seed ${process.env.SEED}`, () => {
-  let state = Number(BigInt.asUintN(31, BigInt(process.env.SEED)));
-  const below = (limit) => ((state = (Math.imul(state, 1103515245) + 12345) >>> 0) >>> 8) % limit;
-  const pick = (choices) => choices[below(choices.length)];
-  const many = (most, make) => Array.from({ length: below(most) }, make);
-  for (let round = 0; round < 2000; round++) {
-    const [delimiter, end] = [pick(',;\t|'), pick(['\n', '\r\n', '\r'])];
-    const cell = () => (below(5) ? many(6, () => pick([...'a я",;\t|\r\n😀'])).join('') : null);
-    const rows = many(5, () => ['x', ...many(5, cell)]);
+test('a delimiter inside the values is not taken for that of the file', async () => {
+  assert.match(await messageOf('id,tags\n1,a|b|c\n2,d|e|f\n3,g|h|i\n'), /delimiter is unclear/);
+  assert.equal(await rowsOf('a;b;c\n1,5;2,5;3,5\n1,5;2,5;3,5\n'), '1.5,2.5,3.5\n1.5,2.5,3.5\n');
+});
+
+test(`the proposed names always work, with seed ${SEED}`, async () => {
+  assert.deepEqual(proposeNames(['a', 'a', 'a_2', '', 'xmin', ' b\r\nc ', 'XMIN']), ['a', 'a_3', 'a_2', 'column_4', 'xmin_2', 'b c', 'XMIN']);
+  for (let round = 0; round < 300; round++) {
+    const names = proposeNames(many(30, () => many(4, () => pick(['ctid', '_2', ' ', '\n', 'column_1', '😀'.repeat(15), 'я'.repeat(31)])).join('')));
+    const works = (name, i) => name !== '' && name.isWellFormed() && Buffer.byteLength(name) <= 63 && !isTaken(names, i);
+    assert.ok(names.every(works), JSON.stringify(names));
+  }
+  assert.equal((await read('a,a\n1,2\n', { table: tableOf({ a: 'text' }) })).types, '0 ', 'the user chooses where a repeated header goes');
+});
+
+test('what is broken or too large is refused with its place', async () => {
+  assert.match(await messageOf('a,b\n"x\ny",1\nz,"2\n'), /^Line 4: the quotes/);
+  assert.match(await messageOf('a,b\nx,1\nx,1\ny,2,3\n'), /^Line 4 has 3 cells, but the first row has 2/);
+  assert.match(await messageOf('a,b\nx,1\ny,\0\n'), /^Line 3 has a NUL/);
+  assert.match(await messageOf('PK\x03\x04\x14\0'), /workbook/);
+  assert.match(await messageOf('a,b\n\n'), /no rows/);
+  assert.match(await messageOf(''), /no rows/);
+  assert.match(await messageOf(`${'a,'.repeat(1601)}\n`), /more than 1600 columns/);
+  assert.match(await messageOf(`a,b\nx,1\nx${','.repeat(20_000)}\n`, { delimiter: ',' }), /^Line 3 has more than 16384 columns/);
+  assert.match(await messageOf(`a,b\nx,"${'y'.repeat(40_000_000)}`), /line 2 has more than/);
+});
+
+test(`random cells come back as they were written, also across the pieces of a file, with seed ${SEED}`, async () => {
+  for (let round = 0; round < 300; round++) {
+    const [delimiter, newline] = [pick(',;\t|'), pick('\n\n\r')];
+    const cell = () => (below(5) ? many(6, () => pick([...'a я",;\t|\r\n😀\ufeff'])).join('') : null);
     const written = (value) => (value === null ? '' : /^$|["\r\n]/.test(value) || value.includes(delimiter) ? `"${value.replaceAll('"', '""')}"` : value);
-    const text = rows.map((row) => row.map(written).join(delimiter)).join(end) + pick(['', end, end + end]);
-    assert.deepEqual([...records(text, delimiter)].map(({ cells }) => cells), rows, JSON.stringify(text));
+    const expected = [];
+    let [text, line] = ['', 1];
+    for (let rows = round < 2 ? 40_000 : below(5); rows > 0; rows--) {
+      const cells = ['x', ...many(5, cell)];
+      const row = cells.map(written).join(delimiter) + (rows === 1 && below(2) ? '' : pick([newline, newline.replace('\n', '\r\n')]));
+      expected.push({ line, cells });
+      text += row;
+      line += row.split(/\r\n?|\n/).length - 1;
+    }
+    const found = [];
+    await readRecords({ file: new Blob([text]), encoding: 'utf-8', delimiter, newline }, (record) => found.push(record));
+    assert.deepEqual(found, expected, JSON.stringify(text.slice(0, 200)));
   }
 });

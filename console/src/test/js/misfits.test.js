@@ -3,10 +3,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MAX_VALUES } from './csv/column-survey.js';
-import { findMisfits, kindOfType, Repairs } from './csv/misfits.js';
-import { findConventions, prepare, survey } from './csv/upload.js';
-
-const CATEGORIES = { text: 'S', bigint: 'N', numeric: 'N', boolean: 'B', date: 'D' };
+import { kindOfType } from './csv/misfits.js';
+import { lineInFile, survey } from './csv/upload.js';
+import { read as readFile, tableOf } from './import-dialog.js';
 
 /**
  * Does what the dialog does.
@@ -16,18 +15,15 @@ const CATEGORIES = { text: 'S', bigint: 'N', numeric: 'N', boolean: 'B', date: '
  * @param {string[]} [tableTypes] of a table that exists
  */
 async function read(rows, actions = [], tableTypes = undefined) {
-  const sheet = { text: rows.join('\n'), delimiter: ',', headerLine: 1 };
-  const whole = await survey(sheet);
-  const misfits = findMisfits(whole, tableTypes?.map(kindOfType) ?? [], !tableTypes);
-  const repairs = new Repairs(misfits, new Map(actions.map((action, i) => [misfits[i].id, action])));
-  const found = await survey(sheet, repairs);
-  const types = tableTypes ?? found.columns.map(({ type }) => type);
-  const targets = found.names.map((name, i) => ({ name, category: CATEGORIES[types[i]], type: types[i] }));
-  const { body, lines } = await prepare(sheet, targets, findConventions(found, targets, ','), repairs);
-  const sent = (await body.text()).replaceAll('"', '').split('\n').slice(1, -1);
+  const table = tableTypes && tableOf(Object.fromEntries(rows[0].split(',').map((name, i) => [name, tableTypes[i]])));
+  const { job, types, message, rows: text } = await readFile(rows.join('\n'), { table, actions, delimiter: ',' });
+  if (message) {
+    throw new Error(message);
+  }
+  const [{ found, whole }, misfits, sent] = [job, job.misfits(), text.split('\n').slice(0, -1)];
   assert.equal(sent.length, found.rows, 'the dialog shows the number of rows that are sent');
   const named = misfits.map(({ lines, count, cells }) => `${lines} of ${count}: ${cells.map(({ column, value }) => `${found.names[column]}=${value}`)}`);
-  return { named, misfits, types: types.join(' '), sent, lines, leftOut: found.leftOut, whole };
+  return { named, misfits, types, sent, reading: job.decisions(found), leftOut: found.leftOut, whole };
 }
 
 const SALES = ['id,item,day,amount,kg,paid', ',,dd mmm yyyy,EUR,kg,y/n', '1,tea,14 Mar 2026,11.74,2,true', '2,n/a,15 Mar 2026,1500,n/a,false'];
@@ -42,16 +38,16 @@ test('a row of units, a placeholder and a total are named, and nothing changes w
 });
 
 test('the choices give the columns their types, and touch no other cell', async () => {
-  const { types, sent, lines, leftOut } = await read([...SALES, TOTAL], ['leave', 'null', 'leave']);
+  const { types, sent, reading, leftOut } = await read([...SALES, TOTAL], ['leave', 'null', 'leave']);
   assert.equal(types, 'bigint text date numeric bigint boolean');
   assert.deepEqual(sent, ['1,tea,2026-03-14,11.74,2,true', '2,n/a,2026-03-15,1500,,false']);
-  assert.deepEqual([lines, leftOut], [[0, 1, 3, 4], 2]);
+  assert.deepEqual([await lineInFile(reading, 2), await lineInFile(reading, 3), leftOut], [3, 4, 2]);
   assert.equal((await read([...SALES, TOTAL], ['leave', 'keep', 'null'])).types, 'bigint text date numeric text boolean');
 });
 
 test('a line that is left out decides neither a type nor a convention', async () => {
   assert.equal((await read(['id,n', '1,1', '2,2', 'Mean,1.5'], ['leave'])).types, 'bigint bigint');
-  await assert.rejects(read(['id,day', '1,01/02/2026', 'Printed,28/12/2026'], ['leave']), { word: 'csv_which_date' });
+  await assert.rejects(read(['id,day', '1,01/02/2026', 'Printed,28/12/2026'], ['leave']), /can begin with the day/);
 });
 
 test('a total at the end is named even if it spoils no column', async () => {
@@ -103,7 +99,7 @@ test('in a large file, the last line is found and what is remembered stays small
 });
 
 test('a reading that is no longer wanted ends early', async () => {
-  const sheet = { text: `n\n${'1\n'.repeat(25_000)}`, delimiter: ',', headerLine: 1 };
+  const sheet = { file: new Blob(['n\n1\n']), encoding: 'utf-8', newline: '\n', delimiter: ',', headerLine: 1 };
   await assert.rejects(survey(sheet, undefined, AbortSignal.abort()), { name: 'AbortError' });
 });
 

@@ -2,10 +2,12 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import Papa from 'papaparse';
 
 const { API, KEY, DATABASE, SEED } = process.env;
 
 // What the modules need of a browser.
+globalThis.Papa = Papa;
 const ownFetch = fetch;
 globalThis.fetch = (path, options) => ownFetch(API + path, { ...options, headers: { ...options.headers, Authorization: `Bearer ${KEY}` } });
 Object.defineProperty(globalThis, 'localStorage', { value: { getItem: () => 'en' } });
@@ -75,12 +77,20 @@ async function exported(name, query = '?exact=false') {
   return new Response(await postForStream(`${DATABASE}/export${query}`, statement)).blob();
 }
 
-/** Accepts all that the dialog proposes. A table that does not exist is created. */
+/** Accepts all that the dialog proposes, and answers its questions as they are right for an export. A table that does not exist is created. */
 async function load(name, content, signal) {
   const job = new ImportJob(DATABASE, await described(name));
   job.tableName = name;
-  job.read(() => job.open(new File([content], 'file.csv')));
+  job.open(new File([content], 'file.csv'));
   await job.reading;
+  if (job.found && job.question(job.found)) {
+    // Only a new table needs to be told that 1.234 is a fraction.
+    for (const i of job.table ? [] : job.found.columns.keys()) {
+      job.conventions.set(`${i}N`, 'point');
+    }
+    job.choose({ blank: job.options(job.found).blank || 'keep' });
+    await job.reading;
+  }
   assert.equal(job.problem, '');
   return { prepared: job.prepared, ...(await job.send('public', signal)) };
 }
@@ -212,11 +222,13 @@ test('a label cannot end its comment, and names only one import', async () => {
   assert.deepEqual(await run('TABLE labelled'), [['1']]);
 });
 
-test('an export whose header the user has to point out is still read as an export', async () => {
-  const job = new ImportJob(DATABASE, undefined);
-  job.read(() => job.open(new File(["region,10,20\r\n'=north,5,6\r\n,,\r\n"], 'file.csv')));
-  await job.reading;
-  job.read(() => job.setHeaderLine(1));
-  await job.reading;
-  assert.equal(await job.prepared.body.text(), '"region","10","20"\n"=north","5","6"\n,,\n');
+test('headers that PostgreSQL would refuse give a table', async () => {
+  const long = 'я'.repeat(40);
+  await load('survey', `${long},${long}!,xmin,,"a\nb"\n1,2,3,4,5\n`);
+  assert.deepEqual((await described('survey')).columns.map(({ name }) => name), ['я'.repeat(31), `${'я'.repeat(30)}_2`, 'xmin_2', 'column_4', 'a b']);
+});
+
+test("PostgreSQL's refusal names the line of the file", async () => {
+  await run('CREATE TABLE checked (note text, n int CHECK (n > 0))');
+  await assert.rejects(load('checked', 'Title\n\nnote,n,\n"x\ny",1,\n\n"z\n",0,\nlast,1,\n'), /Nothing was imported. Line 7:/);
 });

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.spg99.testrules.Ci;
 import io.spg99.testrules.Seed;
 import io.spg99.testrules.Slow;
+import io.spg99.testrules.WebJars;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -41,11 +42,15 @@ class ModulesTest {
             Files.copy(file, copy);
         }
         Files.copy(Path.of("src/test/js", test), directory.resolve(test));
+        Files.copy(Path.of("src/test/js/import-dialog.js"), directory.resolve("import-dialog.js"));
+        WebJars.installForNode(directory);
         Files.writeString(directory.resolve("package.json"), "{\"type\": \"module\"}");
         ProcessBuilder node = new ProcessBuilder(List.of("node", test))
                 .directory(directory.toFile())
                 .redirectErrorStream(true);
         node.environment().put("SEED", String.valueOf(Seed.get()));
+        node.environment()
+                .put("SAMPLES", Path.of("src/test/resources").toAbsolutePath().toString());
         Process run = node.start();
         String output = new String(run.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         assertEquals(0, run.waitFor(), output);

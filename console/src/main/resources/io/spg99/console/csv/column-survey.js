@@ -12,6 +12,9 @@ export const MAX_VALUES = 10;
 /** The dialog names this many lines of a value. */
 const MAX_LINES = 3;
 
+/** A column is of another kind once this many values have had no room, and they outnumber those that fit. */
+const HOPELESS = 1000;
+
 /** What people and programs write where a value is missing, and the error values of spreadsheets. */
 const PLACEHOLDER =
   /^(?:[-‐‑–—−_.?*#]+|#?n[/.]?[ad]\.?|#?н[/.]?д\.?|#[\p{L}\d/ ]+[!?]|err:\d+|\\N|[(<]?(?:null|none|blank|empty|na|пусто)[)>]?|nil|nan|nat|tb[ad]|unknown|missing|нет(?: данных)?|неизвестно)$/iu;
@@ -40,8 +43,9 @@ class Occurrences {
 
 /** How well a column's cells fit one kind of value. */
 class Fit {
-  /** @param {string[]} types */
-  constructor(types) {
+  /** @param {Kind} kind @param {string[]} types */
+  constructor(kind, types) {
+    this.kind = kind;
     /** The types that hold all cells of this kind, the narrowest first. */
     this.types = types;
     this.fitting = 0;
@@ -51,6 +55,7 @@ class Fit {
     this.values = new Map();
     /** Those for which the map had no room. @type {Occurrences | undefined} */
     this.others = undefined;
+    this.isHopeless = false;
   }
 
   /** Whether its cells may as well be codes. */
@@ -79,6 +84,7 @@ class Fit {
     } else if (!found) {
       this.others ??= new Occurrences(cell, record);
       found = this.others;
+      this.isHopeless = found.count > Math.max(HOPELESS, this.fitting);
     }
     found.add(record.line);
   }
@@ -86,64 +92,75 @@ class Fit {
   /** Whether at least half of the cells fit. A placeholder such as n/a says nothing about its column, however often it occurs. */
   get isMajority() {
     const placeholders = [...this.values.values()].reduce((sum, { value, count }) => sum + (PLACEHOLDER.test(value) ? count : 0), 0);
-    return this.fitting > 0 && this.fitting >= this.misfits - placeholders;
+    return !this.isHopeless && this.fitting > 0 && this.fitting >= this.misfits - placeholders;
   }
 }
 
-/** @type {Kind[]} */
-const KINDS = ['number', 'date', 'truth'];
-
 export class ColumnSurvey {
   constructor() {
-    /** @type {Record<Kind, Fit>} */
-    this.fits = { number: new Fit(['bigint', 'numeric']), date: new Fit(['date', 'timestamp', 'timestamptz']), truth: new Fit(['boolean']) };
-    /** The conventions that were the only way to read some cell. @type {Set<string>} */
-    this.conventions = new Set();
-    this.hasComma = false;
+    this.fits = [new Fit('number', ['bigint', 'numeric']), new Fit('date', ['date', 'timestamp', 'timestamptz']), new Fit('truth', ['boolean'])];
+    /** The first cell that shows each convention, or has two readings. @type {Map<string, {line: number, value: string}>} */
+    this.shown = new Map();
+    this.currencies = new Set();
     /** An export has an empty text here, which only a column of text can hold. */
     this.hasEmptyText = false;
     this.hasShortYears = false;
+    this.hasOnlyUuids = true;
     this.example = '';
+    /** Of the previous cell. @type {import('./cells.js').Content | undefined} */
+    this.content = undefined;
   }
 
   /** The kind that the column would have without its misfits; undefined for a column of text. */
   get kind() {
-    return KINDS.find((kind) => this.fits[kind].isMajority && !this.fits[kind].isInDoubt && this.fits[kind].types.length > 0);
+    return this.fits.find((fit) => fit.isMajority && !fit.isInDoubt && fit.types.length > 0)?.kind;
   }
 
   /** The type that a new table gets for this column. */
   get type() {
-    return (!this.hasEmptyText && !this.isInDoubt && this.wholeFit?.types[0]) || 'text';
+    const isText = this.hasEmptyText || this.isInDoubt || this.currencies.size > 1 || !this.example;
+    return (!isText && (this.hasOnlyUuids ? 'uuid' : this.wholeFit?.types[0])) || 'text';
   }
 
   /** The kind that all cells fit. */
   get wholeFit() {
-    return Object.values(this.fits).find(({ fitting, misfits }) => fitting > 0 && misfits === 0);
+    return this.fits.find(({ fitting, misfits }) => fitting > 0 && misfits === 0);
   }
 
+  /** A column with only f loses nothing as a boolean, which PostgreSQL writes as f. */
   get isInDoubt() {
-    return this.wholeFit?.isInDoubt ?? false;
+    return this.wholeFit?.kind !== 'truth' && !!this.wholeFit?.isInDoubt;
+  }
+
+  /** Returns the convention that the cells show, if they agree, and the first cell with two readings. @param {string} category of the target */
+  formAs(category) {
+    const [kind, ...both] = { N: ['number', 'point', 'comma'], D: ['date', 'dmy', 'mdy'] }[category] ?? [''];
+    const shown = both.filter((one) => this.shown.has(one));
+    return { convention: shown.length === 1 ? shown[0] : '', unclear: this.shown.get(kind) };
   }
 
   /** @param {string} cell without spaces around it @param {CsvRecord} record that has the cell */
   add(cell, record) {
-    if (!cell) {
+    this.hasOnlyUuids &&= !cell || /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/.test(cell);
+    if (!cell || (this.shown.size === 0 && this.fits.every(({ isHopeless }) => isHopeless))) {
       return;
     }
     this.example ||= cell;
-    const content = contentOf(cell);
-    this.hasComma ||= content.kind === 'number' && cell.includes(',');
-    for (const kind of KINDS) {
-      if (content.kind === kind) {
-        this.fits[kind].addFitting(content);
-      } else {
-        this.fits[kind].addMisfit(cell, record);
+    const content = this.content?.form?.test(cell) ? this.content : contentOf(cell);
+    this.content = content;
+    for (const fit of this.fits) {
+      if (content.kind === fit.kind) {
+        fit.addFitting(content);
+      } else if (!fit.isHopeless) {
+        fit.addMisfit(cell, record);
       }
     }
-    const { point, comma, dmy, mdy } = content.readings;
-    if (!point !== !comma || !dmy !== !mdy) {
-      this.conventions.add(point ? 'point' : comma ? 'comma' : dmy ? 'dmy' : 'mdy');
+    if (content.shows && !this.shown.has(content.shows)) {
+      this.shown.set(content.shows, { line: record.line, value: cell });
     }
-    this.hasShortYears ||= !!(dmy ?? mdy) && !/^\d{4}/.test(cell) && hasShortYear(cell);
+    if (content.currency) {
+      this.currencies.add(content.currency);
+    }
+    this.hasShortYears ||= !content.form && content.kind !== 'number' && !!content.sign && !/^\d{4}|^\d\d?\D\d\d?\D\d{4}/.test(cell) && hasShortYear(cell);
   }
 }

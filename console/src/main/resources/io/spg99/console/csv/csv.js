@@ -23,7 +23,7 @@ export function withoutApostrophe(cell) {
  * @param {string | null} value
  * @param {boolean} isNumeric whether its column has a type of numbers
  */
-function field(value, isNumeric) {
+export function field(value, isNumeric) {
   if (value === null) {
     return '';
   }

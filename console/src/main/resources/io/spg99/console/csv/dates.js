@@ -1,4 +1,4 @@
-// Reads dates and times as spreadsheets and people write them, in English and Russian.
+// Reads dates and times as spreadsheets and people write them, in English, German, French and Russian.
 
 /** @typedef {[year: string, month: string, day: string]} Day */
 
@@ -17,18 +17,18 @@ export const FIRST_YEAR = 1970;
 const MAX_LENGTH = 100;
 
 const MONTH_NAMES = [
-  'january январь января',
-  'february февраль февраля',
-  'march март марта',
-  'april апрель апреля',
-  'may май мая',
-  'june июнь июня',
-  'july июль июля',
-  'august август августа',
-  'september сентябрь сентября',
-  'october октябрь октября',
-  'november ноябрь ноября',
-  'december декабрь декабря',
+  'january januar janvier январь января',
+  'february februar février февраль февраля',
+  'march märz mrz mars март марта',
+  'april avril апрель апреля',
+  'may mai май мая',
+  'june juni juin июнь июня',
+  'july juli juillet июль июля',
+  'august août август августа',
+  'september septembre сентябрь сентября',
+  'october oktober octobre октябрь октября',
+  'november novembre ноябрь ноября',
+  'december dezember décembre декабрь декабря',
 ];
 
 /** The month of each name, and of each abbreviation of at least three letters. */
@@ -37,17 +37,21 @@ const MONTHS = new Map(
     names.split(' ').flatMap((name) => Array.from(name.slice(2), (_, more) => /** @type {const} */ ([name.slice(0, 3 + more), String(i + 1)]))),
   ),
 );
+MONTHS.delete('jui'); // juin or juillet
 
 const WEEKDAY =
-  /^(?:(?:mon|tues?|wed(?:nes)?|thu(?:rs?)?|fri|sat(?:ur)?|sun)(?:day)?|понедельник|вторник|среда|четверг|пятница|суббота|воскресенье|пн|вт|ср|чт|пт|сб|вс)\.?,? /i;
+  /^(?:(?:mon|tues?|wed(?:nes)?|thu(?:rs?)?|fri|sat(?:ur)?|sun)(?:day)?|(?:mon|diens|donners|frei|sams|sonn)tag|mittwoch|(?:lun|mar|mercre|jeu|vendre|same)di|dimanche|понедельник|вторник|среда|четверг|пятница|суббота|воскресенье|пн|вт|ср|чт|пт|сб|вс)\.?,?\s+/i;
 
-const DAY = '«?(?<day>\\d\\d?)»?(?:st|nd|rd|th|-?го|-?е)?';
+/** Most texts do not begin like a date. */
+const START = new RegExp(`${WEEKDAY.source}|^(?:«?\\d\\d?\\D|\\d{4}\\D|${[...MONTHS.keys()].join('|')})`, 'i');
+
+const DAY = '«?(?<day>\\d\\d?)»?(?:st|nd|rd|th|er|-?го|-?е)?';
 const MONTH = '(?<month>\\p{L}{3,9})\\.?';
 const YEAR = '(?<year>\\d{4}|\\d\\d)(?: ?(?:года|г\\.?))?';
-const GAP = '(?:[-/.]|,? ?)';
+const GAP = '(?:[-/]|[.,]? ?)';
 
 /** Logs put a colon between the year and the time. After two digits it would turn the hour of "14 Mar 10:05:00" into a year. */
-const REST = '(?:(?:T|,? (?:at |в |- )?|(?<=\\d{4}):)(?<time>\\d\\d?(?::\\d\\d|\\.\\d\\d\\.\\d\\d| ?[ap]\\.?m).*))?';
+const REST = '(?:(?:T|,? (?:at |um |à |в |- )?|(?<=\\d{4}):)(?<time>\\d\\d?(?::\\d\\d|\\.\\d\\d\\.\\d\\d| ?[ap]\\.?m).*))?';
 
 /** @param {string} date */
 const form = (date) => new RegExp(`^${date}${REST}$`, 'iu');
@@ -75,7 +79,7 @@ const inAnyOrder = (day, time = '') => ({ days: { dmy: day, mdy: day, ymd: day }
 
 /** @param {string} cell @returns {WrittenDate | undefined} */
 function parse(cell) {
-  if (cell.length > MAX_LENGTH || !/\d\d/.test(cell)) {
+  if (cell.length > MAX_LENGTH || !START.test(cell) || !/\d\d/.test(cell)) {
     return undefined;
   }
   const text = cell.replace(/\s+/g, ' ').replace(WEEKDAY, '');

@@ -7,26 +7,27 @@ import { ownStatement } from '../data/statements.js';
 import { count, size } from '../ui/format.js';
 import { Refusal, why } from '../ui/ui.js';
 import { t } from '../ui/words.js';
+import { withoutApostrophe } from './csv.js';
 import { FIRST_YEAR } from './dates.js';
 import { findMisfits, kindOfType, Repairs } from './misfits.js';
-import { findHeader, findSheet, loosely } from './sheet.js';
-import { decode, FileProblem, findEncoding } from './spreadsheet.js';
-import { findConventions, prepare, survey } from './upload.js';
+import { isTaken, proposeNames, shortened } from './names.js';
+import { isWhole } from './rounding.js';
+import { findSheet, loosely } from './sheet.js';
+import { FileProblem } from './spreadsheet.js';
+import { lineInFile, prepare, survey } from './upload.js';
+import './words-import.js';
 
 /** @typedef {import('../api/types.js').Table} Table */
 /** @typedef {import('./upload.js').Survey} Survey */
 /** @typedef {import('./values.js').Target} Target */
 
-/** The browser holds the file and its text in memory. */
+/** A larger file would rarely be loaded within the API's time limit. */
 export const MAX_FILE_BYTES = 200 * 2 ** 20;
 
 /** The types of a new table's columns, with their categories. @type {Record<string, string>} */
 export const TYPES = { text: 'S', bigint: 'N', numeric: 'N', boolean: 'B', date: 'D', timestamp: 'D', timestamptz: 'D', uuid: 'U', jsonb: 'U' };
 
 export const SKIP = 'skip';
-
-/** @param {Uint8Array} bytes */
-const hasByteOrderMark = (bytes) => bytes[0] === 0xef && bytes[1] === 0xbb && bytes[2] === 0xbf;
 
 /** @param {unknown} error */
 const readable = (error) => (error instanceof FileProblem ? new Refusal(t(error.word, error.parts)) : error);
@@ -40,10 +41,8 @@ export class ImportJob {
     this.path = path;
     this.table = table;
     this.tableName = '';
-    this.bytes = new Uint8Array();
-    this.encoding = '';
     /** @type {import('./sheet.js').Sheet} */
-    this.sheet = { text: '', delimiter: ',', headerLine: 1 };
+    this.sheet = { file: new Blob(), encoding: '', delimiter: ',', newline: '\n', headerLine: 1 };
     /** What the file shows as it is. @type {Survey | undefined} */
     this.whole = undefined;
     /** What it shows after the repairs that the user has chosen. @type {Survey | undefined} */
@@ -52,8 +51,12 @@ export class ImportJob {
     this.picked = new Map();
     /** What the user wants done with each misfit, by its ID. @type {Map<string, import('./misfits.js').Action>} */
     this.actions = new Map();
-    /** What the user has chosen instead of what the file shows. */
-    this.chosen = { number: '', date: '', firstYear: FIRST_YEAR, apostrophes: '', blank: '' };
+    /** The conventions that the user has chosen, by the column and the category of its target. @type {Map<string, string>} */
+    this.conventions = new Map();
+    /** The names that the user has typed for a new table's columns. @type {Map<number, string>} */
+    this.renamed = new Map();
+    /** The {@link options} that the user has chosen. @type {import('./values.js').Options} */
+    this.chosen = {};
     /** What is sent, and which values differ from their cells. @type {Awaited<ReturnType<typeof prepare>> | undefined} */
     this.prepared = undefined;
     this.problem = '';
@@ -64,12 +67,14 @@ export class ImportJob {
     this.redraw = () => {};
   }
 
-  /** @param {() => void | Promise<void>} change of the file or of how it is split */
+  /** @param {() => Promise<ImportJob['sheet']>} change gives another file, or another way to split it */
   read(change) {
-    Object.assign(this, { whole: undefined, found: undefined, picked: new Map(), actions: new Map() });
+    Object.assign(this, { whole: undefined, found: undefined, picked: new Map(), actions: new Map(), conventions: new Map(), renamed: new Map(), chosen: {} });
     this.reading = this.readWith(async (signal) => {
-      await change();
-      return survey({ ...this.sheet }, undefined, signal);
+      const sheet = await change();
+      signal.throwIfAborted();
+      this.sheet = sheet;
+      return survey(sheet, undefined, signal);
     });
   }
 
@@ -79,7 +84,7 @@ export class ImportJob {
     // A reading that has not ended yet takes the choice into account when it prepares the rows.
     if (whole) {
       const repairs = this.repairs();
-      this.reading = this.readWith(async (signal) => (repairs.isEmpty ? whole : survey({ ...this.sheet }, repairs, signal)));
+      this.reading = this.readWith(async (signal) => (repairs.isEmpty ? whole : survey(this.sheet, repairs, signal)));
     }
   }
 
@@ -103,7 +108,7 @@ export class ImportJob {
       this.found = found;
       this.whole ??= found;
       this.redraw();
-      const prepared = await prepare(...this.decisions(found), signal);
+      const prepared = this.question(found) ? undefined : await prepare(this.decisions(found), signal);
       signal.throwIfAborted();
       this.prepared = prepared;
     } catch (error) {
@@ -114,64 +119,66 @@ export class ImportJob {
   }
 
   /** @param {File | undefined} file */
-  async open(file) {
-    this.encoding = '';
-    if (!file || file.size > MAX_FILE_BYTES) {
-      throw new Refusal(t('csv_limit', { limit: size(MAX_FILE_BYTES) }));
-    }
-    this.tableName ||= file.name
-      .replace(/\.\w+$/, '')
-      .toLowerCase()
-      .replace(/[^\p{L}\d]+/gu, '_');
-    this.bytes = new Uint8Array(await file.arrayBuffer());
-    this.setEncoding(findEncoding(this.bytes));
+  open(file) {
+    this.sheet = { ...this.sheet, encoding: '' };
+    this.read(async () => {
+      if (!file || file.size > MAX_FILE_BYTES) {
+        throw new Refusal(t('csv_limit', { limit: size(MAX_FILE_BYTES) }));
+      }
+      const name = file.name.replace(/\.\w+$/, '').toLowerCase();
+      this.tableName ||= shortened(name.replace(/[^\p{L}\p{M}\d]+/gu, '_')) || 'imported';
+      return this.sheetWith({ file, encoding: 'utf-8', delimiter: '' });
+    });
   }
 
-  /** @param {string} encoding */
-  setEncoding(encoding) {
-    this.encoding = encoding;
-    this.sheet.text = ''; // what the previous encoding gave must not outlive a failure of this one
-    this.sheet = findSheet(decode(this.bytes, encoding), this.columnNames(), encoding === 'utf-8' && !hasByteOrderMark(this.bytes));
-  }
-
-  /** @param {string} delimiter */
-  setDelimiter(delimiter) {
-    const { text } = this.sheet;
-    this.sheet = { text, delimiter, headerLine: findHeader(text, delimiter, this.columnNames()) };
+  /** @param {{file?: Blob, encoding?: string, delimiter: string}} change an empty delimiter is left to the library */
+  sheetWith(change) {
+    // The dialog shows the choice even if the file cannot be read with it.
+    this.sheet = { ...this.sheet, ...change, delimiter: change.delimiter || ',', doubt: undefined };
+    return findSheet(this.sheet.file, this.sheet.encoding, this.table?.columns.map(({ name }) => name) ?? [], change.delimiter);
   }
 
   /** @param {number} headerLine */
   setHeaderLine(headerLine) {
-    this.sheet = { ...this.sheet, headerLine, isExport: headerLine === 1 && this.sheet.mayBeExport };
+    this.read(async () => ({ ...this.sheet, headerLine, doubt: this.sheet.doubt === 'delimiter' ? 'delimiter' : undefined }));
   }
 
-  columnNames() {
-    return this.table?.columns.map(({ name }) => name) ?? [];
+  /** An export has an apostrophe before every text that looks like a formula. @param {Survey} found */
+  apostrophes({ isExport, hasFormulas }) {
+    return this.chosen.apostrophes ?? (isExport && !hasFormulas ? 'remove' : 'keep');
   }
 
-  /**
-   * @param {Survey} found
-   * @param {number} i a column of the file
-   * @returns {string} empty if the user must choose, so that no column is left out unnoticed
-   */
-  match({ names, columns }, i) {
-    if (!this.table) {
-      return columns[i].type;
-    }
-    const all = this.table.columns;
-    const column = this.sheet.headerLine ? (all.find(({ name }) => name === names[i]) ?? all.find(({ name }) => loosely(name) === loosely(names[i]))) : all[i];
-    return !column ? '' : column.isGenerated ? SKIP : String(all.indexOf(column));
+  /** @param {Survey} found */
+  headers(found) {
+    return this.apostrophes(found) === 'remove' ? found.names.map(withoutApostrophe) : found.names;
   }
 
   /** @param {number} i a column of the file */
   nameOf(i) {
-    return this.found?.names[i] || `column_${i + 1}`;
+    return this.found?.names[i]?.trim() || `column_${i + 1}`;
   }
 
-  /** @returns {string[]} for each column of the file: {@link SKIP}, the index of the table's column, or the type of a new one */
-  choices() {
-    const { found } = this;
-    return found?.names.map((name, i) => this.picked.get(i) ?? (name || found.columns[i].example ? this.match(found, i) : SKIP)) ?? [];
+  /** @param {Survey} found @returns {string[]} the names of a new table's columns, also of those that are skipped */
+  newNames(found) {
+    return proposeNames(this.headers(found)).map((name, i) => this.renamed.get(i) ?? name);
+  }
+
+  /**
+   * @param {Survey} found
+   * @returns {string[]} for each column of the file: {@link SKIP}, the index of the table's column, or the type of a new one. It is
+   *   empty if the user must choose, so that no column is left out unnoticed.
+   */
+  choices(found) {
+    const all = this.table?.columns ?? [];
+    const [exact, loose] = [all.map(({ name }) => name), all.map(({ name }) => loosely(name))];
+    const places = this.headers(found).map((name, i) =>
+      !this.sheet.headerLine ? i : exact.includes(name) ? exact.indexOf(name) : loose.indexOf(loosely(name)),
+    );
+    return found.columns.map(({ example, type }, i) => {
+      const column = places.indexOf(places[i]) === i && all[places[i]];
+      const proposed = !this.table ? type : !column ? '' : column.isGenerated ? SKIP : String(places[i]);
+      return this.picked.get(i) ?? (example || column || found.names[i].trim() ? proposed : SKIP);
+    });
   }
 
   /** @param {number} i a column of the file @param {string} choice */
@@ -185,10 +192,7 @@ export class ImportJob {
     if (!whole) {
       return [];
     }
-    const kinds = whole.columns.map((_, i) => {
-      const choice = this.picked.get(i) ?? (table ? this.match(whole, i) : '');
-      return kindOfType(table && choice ? (table.columns[Number(choice)]?.type ?? '') : choice);
-    });
+    const kinds = this.choices(whole).map((choice, i) => kindOfType((table ? choice && table.columns[Number(choice)]?.type : this.picked.get(i)) ?? ''));
     return findMisfits(whole, kinds, !table);
   }
 
@@ -197,42 +201,54 @@ export class ImportJob {
     return new Repairs(this.misfits(), this.actions);
   }
 
-  /** @returns {(Target | undefined)[]} */
-  targets() {
-    return this.choices().map((choice, i) => {
+  /** @param {Survey} found @returns {(Target | undefined)[]} */
+  targets(found) {
+    const names = this.table ? [] : this.newNames(found);
+    const isOwnExport = found.isExport && this.headers(found).every((header, i) => header === this.table?.columns[i]?.name);
+    return this.choices(found).map((choice, i) => {
       if (choice === SKIP || !choice) {
         return undefined;
       }
-      const { name, category, baseType } = this.table?.columns[Number(choice)] ?? { name: this.nameOf(i), category: TYPES[choice], baseType: choice };
-      return { name, category, type: baseType };
+      const {
+        name,
+        category,
+        baseType: type,
+        choices,
+      } = this.table?.columns[Number(choice)] ?? { name: names[i], category: TYPES[choice], baseType: choice, choices: null };
+      const { convention, unclear } = found.columns[i].formAs(category);
+      // Only the column's own cells decide, except that an export has written 1.234 as a fraction.
+      const exported = isOwnExport && category === 'N' && !isWhole(type) && !found.columns[i].shown.has('comma') && unclear?.value.includes('.') ? 'point' : '';
+      const hasOneCurrency = found.columns[i].currencies.size === 1;
+      return { name, category, type, choices, hasOneCurrency, convention: this.conventions.get(`${i}${category}`) ?? (convention || exported) };
     });
   }
 
-  /** @param {Survey} found */
-  conventions(found) {
-    const { chosen, sheet, table } = this;
-    const targets = this.targets();
-    const shown = findConventions(found, targets, sheet.delimiter);
-    // A table with a required column cannot have exported a row of NULLs. A spreadsheet writes such rows below its data.
-    const allowsNulls = !table?.columns.some(({ name, isNullable }) => !isNullable && targets.some((target) => target?.name === name));
-    return {
-      number: chosen.number || shown.number,
-      date: chosen.date || shown.date,
-      firstYear: chosen.firstYear,
-      removesApostrophes: chosen.apostrophes ? chosen.apostrophes === 'remove' : found.isExport,
-      keepsBlankRows: chosen.blank ? chosen.blank === 'keep' : found.blank.hasEmptyText || (found.isExport && allowsNulls),
-    };
+  /** @param {Survey} found @returns {Required<import('./values.js').Options>} blank is empty if the user must choose */
+  options(found) {
+    // A row of delimiters is a row of NULLs in an export, but a spreadsheet writes such rows below its data.
+    const mayBeRows = found.blank.hasText || (found.isExport && !this.table?.columns.some(({ name, isNullable }) => !isNullable && found.names.includes(name)));
+    const { firstYear = FIRST_YEAR, blank = found.blank.count > 0 && mayBeRows ? '' : 'leave' } = this.chosen;
+    return { firstYear, blank, apostrophes: this.apostrophes(found), isExport: found.isExport };
   }
 
-  /** @param {Survey} found @returns {Required<import('./upload.js').Reading>} */
+  /** Returns the first thing that the file leaves open and the user has not answered, if any. @param {Survey} found */
+  question(found) {
+    const columns = this.targets(found).map((target, i) => {
+      const unclear = target && !target.convention && found.columns[i].formAs(target.category).unclear;
+      return unclear && t(target.category === 'N' ? 'csv_ask_number' : 'csv_ask_date', { ...unclear, column: this.nameOf(i) });
+    });
+    return (this.sheet.doubt && t(`csv_ask_${this.sheet.doubt}`)) || columns.find(Boolean) || (this.options(found).blank ? '' : t('csv_ask_blank'));
+  }
+
+  /** @param {Survey} found @returns {import('./upload.js').Reading} */
   decisions(found) {
-    return [{ ...this.sheet }, this.targets(), this.conventions(found), this.repairs()];
+    return { sheet: this.sheet, targets: this.targets(found), options: this.options(found), repairs: this.repairs() };
   }
 
   /** How many rows the file has, and how many of them are not imported. @param {Survey} found */
   counts(found) {
     const { rows, leftOut, blank } = found;
-    return { all: rows + leftOut + blank.count, leftOut: leftOut + (this.conventions(found).keepsBlankRows ? 0 : blank.count) };
+    return { all: rows + leftOut + blank.count, leftOut: leftOut + (this.options(found).blank !== 'leave' ? 0 : blank.count) };
   }
 
   /**
@@ -242,38 +258,36 @@ export class ImportJob {
    */
   async send(newSchema, signal) {
     // The types depend on the repairs, so the reading of the last choice must have ended.
-    while (this.found && this.isReading) {
+    while (this.isReading) {
       await this.reading;
     }
     const { found, prepared } = this;
-    const targets = this.targets();
-    if (!found || !prepared || !targets.some(Boolean)) {
-      throw new Refusal(t(this.problem ? 'csv_see_problem' : 'csv_nothing'));
+    const names = found ? this.targets(found).flatMap((target) => target?.name ?? []) : [];
+    if (!found || !prepared || names.length === 0) {
+      throw new Refusal(this.problem ? t('csv_see_problem') : (found && this.question(found)) || t('csv_nothing'));
     }
     const { all, leftOut } = this.counts(found);
     if (all === leftOut) {
       throw new Refusal(t('csv_all_left_out'));
     }
     const { schema, name } = this.table ?? { schema: newSchema, name: this.tableName };
-    [name, ...targets.map((target) => target?.name ?? '')].forEach(checkName);
-    const label = newRequestName();
-    const query = new URLSearchParams({ schema, table: name });
-    if (!this.table) {
-      query.set(
-        'create',
-        this.choices()
-          .filter((choice) => choice !== SKIP)
-          .join(','),
-      );
+    [name, ...names].forEach(checkName);
+    const taken = names.find((_, i) => isTaken(names, i));
+    if (taken) {
+      throw new Refusal(t('csv_name_taken', { name: taken }));
     }
-    const { body, lines } = prepared;
+    const label = newRequestName();
+    const types = this.choices(found).filter((choice) => choice !== SKIP);
+    const query = new URLSearchParams({ schema, table: name, ...(this.table ? {} : { create: types.join(',') }) });
+    const reading = this.decisions(found);
+    const body = new Blob([`${names.map((one) => `"${one.replaceAll('"', '""')}"`).join(',')}\n`, prepared.rows], { type: 'text/csv' });
     const sent = post(`${this.path}/import?${query}`, body, { 'Content-Type': body.type, 'Spg99-Label': label }, signal);
     try {
       const { rowCount } = await sent;
       return { schema, name, summary: t(leftOut > 0 ? 'csv_imported_without' : 'csv_imported', { count: count(rowCount), leftOut: count(leftOut) }) };
     } catch (error) {
       if (!signal?.aborted) {
-        throw located(error, lines);
+        throw await located(error, reading);
       }
       await awaitLateCommit(label, signal, () => cancelCopy(this.path, label));
       return { schema, name, summary: t('csv_too_late') };
@@ -296,14 +310,15 @@ function cancelCopy(path, label) {
  * Names the place of PostgreSQL's error in the user's file, whose lines are not those that COPY has counted.
  *
  * @param {unknown} error
- * @param {number[]} lines
+ * @param {import('./upload.js').Reading} reading
  */
-function located(error, lines) {
+async function located(error, reading) {
   if (!(error instanceof ApiError) || !error.body.code || error.body.outcome) {
     return error instanceof ApiError && error.status === 0 ? new Refusal(t('sql_check')) : error;
   }
-  const [, line, named] = /^COPY .*?, line (\d+)(?:, column (.+?): (?:"|null input))?/ms.exec(error.body.where ?? '') ?? [];
+  const [, counted, named] = /^COPY .*?, line (\d+)(?:, column (.+?): (?:"|null input))?/ms.exec(error.body.where ?? '') ?? [];
   const column = named ?? error.body.column;
-  const place = line ? t(column ? 'csv_at_cell' : 'csv_at_line', { line: lines[Number(line)], column }) : '';
+  const line = counted && (await lineInFile(reading, Number(counted)));
+  const place = line ? t(column ? 'csv_at_cell' : 'csv_at_line', { line, column }) : '';
   return new Refusal(`${t('csv_failed')} ${place} ${why(error)}`);
 }

@@ -3,16 +3,24 @@
 import { html, nothing } from 'lit-html';
 import { live } from 'lit-html/directives/live.js';
 import { count, size } from '../ui/format.js';
+import { load } from '../ui/later.js';
 import { ask, attempt, byKey, say, valueOf as typedValue } from '../ui/ui.js';
 import { t } from '../ui/words.js';
 import { FIRST_YEAR } from './dates.js';
 import { saveFile } from './export.js';
 import { ImportJob, MAX_FILE_BYTES, SKIP, TYPES } from './import-job.js';
 import { misfitsView } from './misfits-view.js';
-import { DELIMITERS, ENCODINGS } from './spreadsheet.js';
+import { DELIMITERS } from './spreadsheet.js';
 import { listChanges, MAX_CHANGES } from './upload.js';
 
 /** @typedef {import('./upload.js').Survey} Survey */
+
+await load('script', { src: '/console/lib/papaparse/papaparse.min.js' });
+
+const ENCODINGS = ['utf-8', 'windows-1252', 'windows-1251', 'utf-16le', 'utf-16be'];
+
+/** The conventions for each category of types. @type {Record<string, string[]>} */
+const CONVENTIONS = { N: ['point', 'comma'], D: ['dmy', 'mdy', 'ymd'] };
 
 /** A list of changed values is open if it is this short. */
 const FEW_CHANGES = 5;
@@ -25,7 +33,8 @@ function valueText(value) {
 
 /** @param {ImportJob} job @param {string[]} schemas */
 function jobView(job, schemas) {
-  const choose = (/** @type {Event} */ event) => job.read(() => job.open(/** @type {HTMLInputElement} */ (event.target).files?.[0]));
+  const choose = (/** @type {Event} */ event) => job.open(/** @type {HTMLInputElement} */ (event.target).files?.[0]);
+  const question = job.found && job.question(job.found);
   const misfits = misfitsView(job.misfits(), {
     actions: job.actions,
     isNewTable: !job.table,
@@ -37,91 +46,97 @@ function jobView(job, schemas) {
       >${t('csv_file')}<input type="file" name="file" accept=".csv,.tsv,.txt,text/csv" required @change=${choose} />
       <small>${t('csv_hint', { limit: size(MAX_FILE_BYTES) })}</small></label
     >
-    ${job.encoding ? optionsView(job, schemas) : nothing} ${misfits}
+    ${job.sheet.encoding ? optionsView(job, schemas) : nothing} ${misfits}
     ${job.problem ? html`<p class="problem" role="alert">${job.problem}</p>` : nothing}
+    ${question ? html`<p class="csv-question" role="status">${question}</p>` : nothing}
     ${job.found ? html`${columnsView(job, job.found)} ${changesView(job, job.found)}` : job.isReading ? html`<p role="status">${t('csv_reading')}</p>` : nothing}`;
 }
 
-/**
- * @param {string} name
- * @param {string} value
- * @param {string[][]} options each a value and its text
- * @param {(value: string) => void} set
- * @param {Record<string, unknown>} [parts] of its label
- */
-function selectView(name, value, options, set, parts) {
-  return html`<label
-    >${t(`csv_${name}`, parts)}<select name=${name} @input=${(/** @type {Event} */ event) => set(typedValue(event))}>
-      ${options.map(([option, text]) => html`<option value=${option} .selected=${live(option === value)}>${text}</option>`)}
-    </select></label
-  >`;
+/** An empty value is a question, which the user must answer before the form is sent. @param {string} value @param {string[][]} options values with their texts */
+function choicesView(value, options) {
+  const all = value ? options : [['', t('csv_choose')], ...options];
+  return all.map(([option, text]) => html`<option value=${option} .selected=${live(option === value)}>${text}</option>`);
 }
+
+/** @param {string} name @param {string} label @param {string} value @param {string[][]} options @param {(value: string) => void} set */
+function selectView(name, label, value, options, set) {
+  const onInput = (/** @type {Event} */ event) => set(typedValue(event));
+  return html`<label>${label}<select name=${name} required @input=${onInput}>${choicesView(value, options)}</select></label>`;
+}
+
+/** @param {string} name @param {string[]} values */
+const withTexts = (name, values) => values.map((value) => [value, t(`csv_${name}_${value.replace('-', '_')}`)]);
 
 /** The choices that only some files need. @param {ImportJob} job @param {Survey} found */
 function rareOptionsView(job, found) {
-  const { firstYear, removesApostrophes, keepsBlankRows } = job.conventions(found);
-  const hasShortYears = job.targets().some((target, i) => target?.category === 'D' && found.columns[i].hasShortYears);
+  const { firstYear, apostrophes, blank } = job.options(found);
+  const hasShortYears = job.targets(found).some((target, i) => target?.category === 'D' && found.columns[i].hasShortYears);
   const centuries = [new Date().getFullYear() - 99, FIRST_YEAR, 2000].map((first) => [String(first), `${first}–${first + 99}`]);
-  const options = (/** @type {string} */ name, /** @type {string[]} */ ...values) => values.map((value) => [value, t(`csv_${name}_${value}`)]);
-  const apostrophes = () =>
-    selectView('apostrophes', removesApostrophes ? 'remove' : 'keep', options('apostrophes', 'remove', 'keep'), (one) => job.choose({ apostrophes: one }));
-  const blank = () =>
-    selectView('blank', keepsBlankRows ? 'keep' : 'leave', options('blank', 'keep', 'leave'), (one) => job.choose({ blank: one }), {
-      count: count(found.blank.count),
-      line: found.blank.firstLine,
-    });
-  return html`${hasShortYears ? selectView('years', String(firstYear), centuries, (one) => job.choose({ firstYear: Number(one) })) : nothing}
-  ${found.hasApostrophes ? apostrophes() : nothing} ${found.blank.count > 0 ? blank() : nothing}`;
+  const blankLabel = t('csv_blank', { count: count(found.blank.count), line: found.blank.firstLine });
+  const removals = withTexts('apostrophes', ['remove', 'keep']);
+  return [
+    hasShortYears && selectView('years', t('csv_years'), String(firstYear), centuries, (one) => job.choose({ firstYear: Number(one) })),
+    found.hasApostrophes && selectView('apostrophes', t('csv_apostrophes'), apostrophes, removals, (one) => job.choose({ apostrophes: one })),
+    found.blank.count > 0 && selectView('blank', blankLabel, blank, withTexts('blank', ['keep', 'leave']), (one) => job.choose({ blank: one })),
+  ].map((view) => view || nothing);
 }
 
 /** @param {ImportJob} job @param {string[]} schemas */
 function optionsView(job, schemas) {
-  const { number, date } = job.found ? job.conventions(job.found) : job.chosen;
-  const encodings = ENCODINGS.map((one) => [one, one]);
-  const delimiters = [...new Set([...DELIMITERS, job.sheet.delimiter])].map((one) => [one, one === '\t' ? t('csv_tab') : one]);
-  const numbers = Object.entries({ '': t('csv_as_found'), point: '1,234.5', comma: '1 234,5' });
-  const dates = Object.entries({ '': t('csv_as_found'), dmy: t('csv_dmy'), mdy: t('csv_mdy'), ymd: t('csv_ymd') });
-  const setHeader = (/** @type {Event} */ event) => job.read(() => job.setHeaderLine(Number(typedValue(event))));
-  const setName = (/** @type {Event} */ event) => {
-    job.tableName = typedValue(event);
-  };
+  const { encoding, delimiter, headerLine, doubt } = job.sheet;
+  const delimiters = [...new Set([...DELIMITERS, delimiter])].map((one) => [one, one.replace('\t', t('csv_tab'))]);
+  const setHeader = (/** @type {Event} */ event) => typedValue(event) && job.setHeaderLine(Number(typedValue(event)));
+  const setName = (/** @type {Event} */ event) => Object.assign(job, { tableName: typedValue(event) });
   const newTable = () =>
     html`<label>${t('schema')}<select name="schema">${schemas.map((one) => html`<option value=${one} ?selected=${one === 'public'}>${one}</option>`)}</select></label>
       <label>${t('csv_new_table')}<input name="table" required autocomplete="off" spellcheck="false" .value=${job.tableName} @input=${setName} /></label>`;
   return html`<div class="options">
-    ${selectView('encoding', job.encoding, encodings, (one) => job.read(() => job.setEncoding(one)))}
-    ${selectView('delimiter', job.sheet.delimiter, delimiters, (one) => job.read(() => job.setDelimiter(one)))}
-    <label>${t('csv_header')}<input type="number" name="header" min="0" required .value=${String(job.sheet.headerLine)} @input=${setHeader} /></label>
-    ${selectView('number', number, numbers, (one) => job.choose({ number: one }))} ${selectView('date', date, dates, (one) => job.choose({ date: one }))}
+    ${selectView('encoding', t('csv_encoding'), encoding, withTexts('encoding', ENCODINGS), (one) => job.read(() => job.sheetWith({ encoding: one, delimiter: '' })))}
+    ${selectView('delimiter', t('csv_delimiter'), doubt === 'delimiter' ? '' : delimiter, delimiters, (one) => job.read(() => job.sheetWith({ delimiter: one })))}
+    <label>${t('csv_header')}<input type="number" name="header" min="0" required .value=${doubt === 'header' ? '' : String(headerLine)} @input=${setHeader} /></label>
     ${job.found ? rareOptionsView(job, job.found) : nothing} ${job.table ? nothing : newTable()}
   </div>`;
 }
 
+/** @param {ImportJob} job @param {import('./column-survey.js').ColumnSurvey} column @param {number} i @param {import('./values.js').Target} target */
+function conventionView(job, column, i, { category, convention }) {
+  const { unclear } = column.formAs(category);
+  // A year of two digits may also come first.
+  if (!unclear && !(category === 'D' && column.hasShortYears)) {
+    return nothing;
+  }
+  const label = t(category === 'N' ? 'csv_number' : 'csv_date', { value: valueText(unclear?.value ?? column.example) });
+  const options = withTexts('form', CONVENTIONS[category]);
+  return selectView(`form-${i}`, label, convention || (unclear ? '' : 'dmy'), options, (one) => job.conventions.set(`${i}${category}`, one) && job.repair());
+}
+
 /** @param {ImportJob} job @param {Survey} found */
 function columnsView(job, found) {
-  const choices = job.choices();
+  const [choices, targets, names] = [job.choices(found), job.targets(found), job.table ? [] : job.newNames(found)];
   const { all, leftOut } = job.counts(found);
   const counts = t(leftOut > 0 ? 'csv_rows_without' : 'csv_rows', { count: count(all), leftOut: count(leftOut) });
   const own = job.table?.columns.flatMap((column, i) => (column.isGenerated ? [] : [[String(i), `${column.name} (${column.type})`]]));
-  const options = [...(own ? [['', t('csv_choose')], ...own] : Object.keys(TYPES).map((type) => [type, type])), [SKIP, t('csv_skip')]];
-  const heading = t(job.table ? 'csv_target' : 'type');
+  const options = [...(own ?? Object.keys(TYPES).map((type) => [type, type])), [SKIP, t('csv_skip')]];
+  const headings = [t('csv_column'), t('csv_example'), t('csv_target'), ...(own ? [] : [t('type')])];
+  /** @param {number} i */
+  const nameView = (i) =>
+    html`<td><input name="name-${i}" aria-label="${t('csv_target')}: ${job.nameOf(i)}" required autocomplete="off" spellcheck="false" .value=${live(names[i])}
+      ?disabled=${choices[i] === SKIP} @input=${(/** @type {Event} */ event) => job.renamed.set(i, typedValue(event))} /></td>`;
   /** @param {import('./column-survey.js').ColumnSurvey} column @param {number} i */
-  const rowView = ({ example, isInDoubt }, i) => {
-    const change = job.prepared?.changes[i].first.get(example);
-    const note = change ? t('csv_read_as', { value: valueText(change.value) }) : isInDoubt && choices[i] === 'text' ? t('csv_doubt') : '';
+  const rowView = (column, i) => {
+    const change = job.prepared?.changes[i].first.get(column.example);
+    const note = change ? t('csv_read_as', { value: valueText(change.value) }) : column.isInDoubt && choices[i] === 'text' ? t('csv_doubt') : '';
+    const pick = (/** @type {Event} */ event) => job.pick(i, typedValue(event));
     return html`<tr>
-      <th scope="row">${job.nameOf(i)}</th>
-      <td><code>${example.slice(0, 80)}</code>${note ? html`<small>${note}</small>` : nothing}</td>
-      <td>
-        <select required aria-label="${heading}: ${job.nameOf(i)}" @input=${(/** @type {Event} */ event) => job.pick(i, typedValue(event))}>
-          ${options.map(([value, text]) => html`<option value=${value} .selected=${live(value === choices[i])}>${text}</option>`)}
-        </select>
-      </td>
+      <th scope="row">${job.nameOf(i).slice(0, 200)}</th>
+      <td><code>${column.example.slice(0, 80)}</code>${note ? html`<small>${note}</small>` : nothing}${targets[i] ? conventionView(job, column, i, targets[i]) : nothing}</td>
+      ${own ? nothing : nameView(i)}
+      <td><select required aria-label="${headings.at(-1)}: ${job.nameOf(i)}" @input=${pick}>${choicesView(choices[i], options)}</select></td>
     </tr>`;
   };
   return html`<table class="mapping">
     <caption><span role="status">${job.isReading ? t('csv_reading') : counts}</span></caption>
-    <thead><tr><th scope="col">${t('csv_column')}</th><th scope="col">${t('csv_example')}</th><th scope="col">${heading}</th></tr></thead>
+    <thead><tr>${headings.map((heading) => html`<th scope="col">${heading}</th>`)}</tr></thead>
     <tbody>${found.columns.map(rowView)}</tbody>
   </table>`;
 }

@@ -57,7 +57,7 @@ export function findMisfits({ columns, total, isExport }, kinds, mayInfer) {
   const byLines = new Map();
   columns.forEach((survey, column) => {
     const kind = kinds[column] ?? (mayInfer ? survey.kind : undefined);
-    const fit = kind && survey.fits[kind];
+    const fit = survey.fits.find((one) => one.kind === kind);
     // Many different values that do not fit are in a form that PostgreSQL may know, such as 20260314.
     if (!fit || (fit.others && !fit.isMajority)) {
       return;
@@ -72,7 +72,7 @@ export function findMisfits({ columns, total, isExport }, kinds, mayInfer) {
       const misfit = byLines.get(id) ?? { id, first, lines, count, cells: [], isRest, isTotal: count === 1 && first === total };
       // With other cells it is another question, and the answer to the earlier one must not apply.
       misfit.id += ` ${column}:${kind}`;
-      misfit.cells.push({ column, kind, value });
+      misfit.cells.push({ column, kind: fit.kind, value });
       byLines.set(id, misfit);
     }
   });

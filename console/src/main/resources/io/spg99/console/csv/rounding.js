@@ -7,8 +7,22 @@ export const ISO = /^\d{4,}-\d\d-\d\d(?: \d\d:\d\d(?::\d\d(?:\.\d+)?)?(?:[+-]\d\
 
 const TIME = /^(?:(\d{4,}-\d\d-\d\d) )?(\d\d?:\d\d(?::\d\d)?)(?:\.(\d+))?([+-][\d:]+)?( BC)?$/;
 
-/** PostgreSQL keeps microseconds. */
-const MAX_PRECISION = 6;
+export const isWhole = (/** @type {string} */ type) => /^(smallint|integer|bigint)$/.test(type);
+const scaleOf = (/** @type {string} */ type) => (type === 'money' ? '2' : /^numeric\(\d+,(-?\d+)\)$/.exec(type)?.[1]);
+const precisionOf = (/** @type {string} */ type) => Number(/\((\d)\)/.exec(type)?.[1] ?? 6);
+const hasOffset = (/** @type {string} */ type) => type === 'timestamptz' || type.endsWith(' with time zone');
+
+/** Matches usual cells that the column stores as they are written, which saves most of the work. @param {import('./values.js').Target} target */
+export function unchangedValues({ category, type, convention }) {
+  if (category === 'D') {
+    const time = ` \\d\\d:\\d\\d:\\d\\d(?:\\.\\d{0,${precisionOf(type)}}(?<=\\d))?${hasOffset(type) ? '(?:[+-]\\d\\d(?::\\d\\d)?)?' : ''}`;
+    return new RegExp(`^\\d{4}-\\d\\d-\\d\\d${type.startsWith('timestamp') ? `(?:${time})?` : ''}$`);
+  }
+  const scale = isWhole(type) || convention !== 'point' ? 0 : Number(scaleOf(type) ?? 100);
+  const length = { real: 6, 'double precision': 15 }[type] ?? 100;
+  const number = `^-?(?=.{1,${length}}$)(?:0|[1-9]\\d*)${scale > 0 ? `(?:\\.\\d{1,${scale}})?` : ''}$`;
+  return category === 'N' && !type.includes(',-') ? new RegExp(number) : undefined;
+}
 
 /** Returns a number as digits without zeros at their ends, times a power of ten. @param {string} number */
 function partsOf(number) {
@@ -38,7 +52,7 @@ function toScale(number, scale) {
 function toFloat(number, narrow, isExport) {
   const value = narrow(Number(number));
   // PostgreSQL refuses what is too large or too small.
-  if (value === 0 || !Number.isFinite(value)) {
+  if (value === 0 || !Number.isFinite(value) || (narrow === Number && String(value) === number)) {
     return number;
   }
   let length = 1;
@@ -57,8 +71,8 @@ export function storedNumber(number, type, isExport) {
   if (type === 'real' || type === 'double precision') {
     return toFloat(plain, type === 'real' ? Math.fround : Number, isExport);
   }
-  const scale = type === 'money' ? '2' : /^numeric\(\d+,(-?\d+)\)$/.exec(type)?.[1];
-  return /^(smallint|integer|bigint)$/.test(type) ? plain.replace(/\.0+$/, '') : scale ? toScale(plain, Number(scale)) : plain;
+  const scale = scaleOf(type);
+  return isWhole(type) ? plain.replace(/\.0+$/, '') : scale ? toScale(plain, Number(scale)) : plain;
 }
 
 /** @param {string} day empty for a time alone @param {string} time @returns {string[]} both of them, one second later */
@@ -77,13 +91,11 @@ export function storedDate(date, type) {
   if (!clock || (fraction && clock.length < 7)) {
     return date;
   }
-  const precision = Number(/\((\d)\)/.exec(type)?.[1] ?? MAX_PRECISION);
-  const [carry, digits] = toScale(`0.${fraction || '0'}`, precision).split('.');
+  const [carry, digits] = toScale(`0.${fraction || '0'}`, precisionOf(type)).split('.');
   const dayOfType = type.startsWith('timestamp') ? written : '';
   // The calendar of JavaScript has no era, so such a value is cut instead.
   const [day, time] = carry === '1' && !era ? nextSecond(dayOfType, clock) : [dayOfType, clock];
-  const hasOffset = type === 'timestamptz' || type.endsWith(' with time zone');
-  return `${day && `${day} `}${time}${fraction && digits ? `.${digits}` : ''}${hasOffset ? offset : ''}${day && era}`;
+  return `${day && `${day} `}${time}${fraction && digits ? `.${digits}` : ''}${hasOffset(type) ? offset : ''}${day && era}`;
 }
 
 /** PostgreSQL refuses a text that is too long, unless only spaces are too many. @param {string} text @param {string} type */

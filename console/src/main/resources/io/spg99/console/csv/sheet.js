@@ -1,103 +1,99 @@
 // Finds out how a CSV file is laid out: whether it has the form of an export, and which line has the column names.
 
-import { contentOf, looksLikeData } from './cells.js';
+import { contentOf } from './cells.js';
 import { withoutApostrophe, withQuotes } from './csv.js';
-import { DELIMITERS, findDelimiter, sample } from './spreadsheet.js';
+import { DELIMITERS, findFormat, readRecords } from './spreadsheet.js';
 
 /** @typedef {import('./spreadsheet.js').CsvRecord} CsvRecord */
+/** @typedef {import('./spreadsheet.js').Format} Format */
 
 /**
- * @typedef {object} Sheet
- * @property {string} text
- * @property {string} delimiter
+ * @typedef {object} Layout
  * @property {number} headerLine 0 if the file begins with data
- * @property {boolean} [isExport] whether it is written exactly as an export is, so that each space and each empty row counts
- * @property {boolean} [mayBeExport] whether it is one if its first line is the header
+ * @property {boolean} [mayBeExport] whether it is written as an export is, which some spreadsheets also do
+ * @property {'delimiter' | 'header'} [doubt] what the user has to say
  */
+
+/** @typedef {Format & Layout} Sheet */
+
+/** The layout is found in this many records. */
+const SAMPLE = 50;
 
 /** @param {string} name */
 export const loosely = (name) => name.toLowerCase().replace(/[\s_-]+/g, '');
 
-/**
- * @param {string} text
- * @param {string[]} names of the columns of the table that the file goes to
- * @param {boolean} isPlainUtf8 whether the file has no other encoding and no byte order mark
- * @returns {Sheet}
- */
-export function findSheet(text, names, isPlainUtf8) {
-  const found = sample(text, ',', true);
-  const header = found[0]?.cells ?? [];
-  const isWrittenAlike =
-    isPlainUtf8 &&
-    header.length > 0 &&
-    header.every(Boolean) &&
-    found.every(({ cells }) => cells.length === header.length) &&
-    text.startsWith(found.map(({ cells }) => `${cells.map(withQuotes).join(',')}\r\n`).join(''));
-  if (isWrittenAlike && header.every((cell) => names.includes(withoutApostrophe(cell ?? '')))) {
-    return { text, delimiter: ',', headerLine: 1, isExport: true, mayBeExport: true };
-  }
-  // An export leaves bars and spaces without quotes, so a|b and "a, b" look like one.
-  if (isWrittenAlike && !(header.length === 1 ? header[0]?.includes('|') : isPadded(header))) {
-    const hasNames = findHeader(text, ',', names) === 1 || differsFromData(found, () => true) || (names.length === 0 && numbersColumns(found));
-    return { text, delimiter: ',', headerLine: hasNames ? 1 : 0, isExport: hasNames, mayBeExport: true };
-  }
-  const splitsNames = (/** @type {string} */ one) =>
-    sample(text, one).some(({ cells }) => cells.length > 1 && cells.every((cell) => names.some((name) => loosely(name) === loosely(cell ?? ''))));
-  const delimiter = DELIMITERS.find(splitsNames) ?? findDelimiter(text);
-  return { text, delimiter, headerLine: findHeader(text, delimiter, names) };
+/** In a file that was typed as "a, b", the space belongs to the delimiter. @param {(string | null)[]} header */
+const isPadded = (header) => header.length > 1 && header.slice(1).every((cell) => cell?.startsWith(' '));
+
+/** The first records, up to one that cannot be read. The reading of the whole file reports that one. @param {Format} format */
+async function sample(format) {
+  /** @type {CsvRecord[]} */
+  const found = [];
+  const enough = new AbortController();
+  await readRecords(format, (record) => (found.length < SAMPLE ? found.push(record) : enough.abort()), enough.signal).catch(() => {});
+  return found;
 }
 
-/** In a file that was typed as "a, b", the space belongs to the delimiter. @param {(string | null)[]} header */
-export function isPadded(header) {
-  return header.length > 1 && header.slice(1).every((cell) => cell?.startsWith(' '));
+/**
+ * @param {Blob} file
+ * @param {string} encoding
+ * @param {string[]} names of the columns of the table that the file goes to
+ * @param {string} [chosen] the user's delimiter
+ * @returns {Promise<Sheet>}
+ */
+export async function findSheet(file, encoding, names, chosen = '') {
+  const { head, ...guessed } = await findFormat(file, encoding);
+  const asExport = { file, encoding, delimiter: ',', newline: '\n' };
+  const exported = await sample(asExport);
+  const first = exported[0]?.cells ?? [null];
+  const written = exported.map(({ cells }) => `${cells.map(withQuotes).join(',')}\r\n`).join('');
+  const isEven = first.every(Boolean) && exported.every(({ cells }) => cells.length === first.length);
+  if (encoding === 'utf-8' && (chosen || ',') === ',' && isEven && head.startsWith(written.slice(0, head.length))) {
+    if (first.every((cell) => names.includes(withoutApostrophe(cell ?? '')))) {
+      return { ...asExport, headerLine: 1, mayBeExport: true };
+    }
+    // An export leaves bars and spaces without quotes, so a|b and "a, b" look like one.
+    if (!(first.length === 1 ? first[0]?.includes('|') : isPadded(first))) {
+      return { ...asExport, ...findHeader(exported, names), mayBeExport: true };
+    }
+  }
+  const format = { ...guessed, delimiter: chosen || guessed.delimiter || ',' };
+  const found = await sample(format);
+  const sheet = { ...format, ...findHeader(found, names) };
+  // The library finds no delimiter in a short file with a title, and prefers one that is frequent inside the values.
+  if (!chosen && (!guessed.delimiter || found[0]?.cells.length === 1)) {
+    const splits = await Promise.all(DELIMITERS.map((delimiter) => sample({ ...format, delimiter })));
+    if (splits.some((records) => records.slice(0, guessed.delimiter ? 1 : SAMPLE).some(({ cells }) => cells.length > 1))) {
+      return { ...sheet, doubt: 'delimiter' };
+    }
+  }
+  const header = found.find(({ line }) => line === sheet.headerLine);
+  return { ...sheet, isPadded: DELIMITERS.includes(sheet.delimiter) && isPadded(header?.cells ?? []) };
 }
 
 /** @param {string} cell */
 const kindOf = (cell) => (/^(19|20)\d\d$/.test(cell) ? 'year' : contentOf(cell).kind);
 
 /**
- * Whether the first record has a cell of another kind than all values below it, as a year above amounts.
+ * The column names can be below a title. They can be numbers or dates if the values below them are not.
  *
- * @param {CsvRecord[]} found
- * @param {(kind: string) => boolean} counts whether a cell of this kind is looked at
+ * @param {CsvRecord[]} records
+ * @param {string[]} names of the table's columns
+ * @returns {Layout}
  */
-function differsFromData([first, ...below], counts) {
-  return first.cells.some((cell, i) => {
-    const kind = cell?.trim() && kindOf(cell.trim());
-    const kinds = below.flatMap(({ cells }) => cells[i]?.trim() || []).map(kindOf);
-    return kind && counts(kind) && kinds.length > 0 && !kinds.includes(kind);
-  });
-}
-
-/** Whether the numbers of the first record count from 0 or 1, as in region,1,2, and no other record repeats them. @param {CsvRecord[]} found */
-function numbersColumns(found) {
-  const [first, ...below] = found.map(({ cells }) => cells.filter(looksLikeData));
-  const start = first[0] === '0' ? 0 : 1;
-  return first.length > 1 && first.every((cell, i) => cell === String(start + i)) && !below.some((numbers) => String(numbers) === String(first));
-}
-
-/**
- * Finds the column names, which can be below a title.
- *
- * @param {string} text
- * @param {string} delimiter
- * @param {string[]} [names] of the table's columns
- * @returns {number} their line; 0 if the file begins with data
- */
-export function findHeader(text, delimiter, names = []) {
-  const found = sample(text, delimiter);
-  const filled = found.map(({ cells }) => cells.flatMap((cell) => cell?.trim() || []));
+function findHeader(records, names) {
+  const rows = records.map(({ line, cells }) => ({ line, cells: cells.map((cell) => cell?.trim() ?? '') })).filter(({ cells }) => cells.some(Boolean));
+  const filled = rows.map(({ cells }) => cells.filter(Boolean));
   const half = Math.max(...filled.map(({ length }) => length)) / 2;
   const known = new Set(names.map(loosely));
-  const full = filled.findIndex(({ length }) => length > half);
   /** @param {number} i */
-  const isHeader = (i) => {
-    const data = filled[i].filter(looksLikeData);
-    return (
-      data.length === 0 ||
-      filled[i].filter((cell) => known.has(loosely(cell))).length > half ||
-      (data.every((cell) => kindOf(cell) === 'year') && differsFromData(found.slice(i), (kind) => kind === 'year'))
-    );
-  };
-  return full < 0 ? 0 : (found[[full, 0].find(isHeader) ?? -1]?.line ?? 0);
+  const isHeader = (i) =>
+    filled[i].filter((cell) => known.has(loosely(cell))).length > half ||
+    rows[i].cells.every((cell, column) => {
+      const below = rows.slice(i + 1).flatMap(({ cells }) => (cells[column] ? kindOf(cells[column]) : []));
+      return !cell || ['text', 'truth'].includes(kindOf(cell)) || (below.length > 0 && !below.includes(kindOf(cell)));
+    });
+  const header = rows.length > 0 ? [filled.findIndex(({ length }) => length > half), 0].find(isHeader) : undefined;
+  // A table's own names would have been recognized. For a new one, region,1,2 can be names or data.
+  return header === undefined ? { headerLine: 0, doubt: names.length === 0 && rows.length > 0 ? 'header' : undefined } : { headerLine: rows[header].line };
 }

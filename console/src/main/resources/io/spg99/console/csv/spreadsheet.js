@@ -1,19 +1,24 @@
-// Reads CSV as spreadsheets save it: finds the encoding and the delimiter, and splits the records.
-
-import { looksLikeData } from './cells.js';
+// Reads a CSV file piece by piece. TextDecoder decodes it, and Papa Parse splits it.
 
 /** @typedef {{line: number, cells: (string | null)[]}} CsvRecord  a cell is null if it is empty and has no quotes */
+/** @typedef {{file: Blob, encoding: string, delimiter: string, newline: string, isPadded?: boolean}} Format  a padded file has a space after each delimiter */
 
-export const ENCODINGS = ['utf-8', 'windows-1251', 'windows-1252', 'utf-16le', 'utf-16be'];
+export const DELIMITERS = ['\t', ';', '|', ','];
 
-/** If several fit equally well, the first wins: a comma is more often a part of a value than the others. */
-export const DELIMITERS = ['\t', ';', ',', '|'];
+/** The page can draw itself after each piece. */
+const PIECE_BYTES = 2 ** 18;
 
-/** The delimiter and the header are found in this many records. */
-const SAMPLE = 50;
+/** An exported row has up to 10 MiB, before its quotes are doubled. */
+const MAX_RECORD_LENGTH = 21 * 2 ** 20;
 
-/** Excel reads such a first line as the name of the delimiter. */
-const SEP_LINE = /^"?sep=(.)"?[^\S\r\n]*(?:\r\n?|\n)/i;
+/** A sheet has no more columns, not even empty ones. */
+const MAX_CELLS = 16_384;
+
+/** A byte order mark, and a first line that tells Excel the delimiter. */
+const PREAMBLE = /^\ufeff?(?:"?sep=(.)"?[^\S\r\n]*(?:\r\n?|\n))?/i;
+
+/** The library is a classic script, which import.js loads. */
+const papa = () => /** @type {any} */ (globalThis).Papa;
 
 /** What is wrong with a file, as the name of a text and its parts. */
 export class FileProblem extends Error {
@@ -25,155 +30,91 @@ export class FileProblem extends Error {
   }
 }
 
-/** @param {Uint8Array} bytes @returns {string} one of {@link ENCODINGS} */
-export function findEncoding(bytes) {
-  const start = String.fromCharCode(...bytes.subarray(0, 4));
-  if (start === 'PK\x03\x04' || start === '\xd0\xcf\x11\xe0') {
-    throw new FileProblem('csv_workbook');
-  }
-  const zeros = [0, 0];
-  bytes.subarray(0, 4096).forEach((byte, i) => (zeros[i % 2] += Number(byte === 0)));
-  if (start.startsWith('\xff\xfe') || start.startsWith('\xfe\xff')) {
-    return start[0] === '\xff' ? 'utf-16le' : 'utf-16be';
-  }
-  if (Math.max(...zeros) > Math.min(bytes.length, 4096) / 32) {
-    return zeros[1] > zeros[0] ? 'utf-16le' : 'utf-16be';
-  }
-  try {
-    new TextDecoder('utf-8', { fatal: true }).decode(bytes);
-    return 'utf-8';
-  } catch {
-    return isMostlyUtf8(bytes) ? 'utf-8' : codePage(bytes);
-  }
-}
-
-/** A damaged UTF-8 file is reported as such, instead of being read as something else. @param {Uint8Array} bytes */
-function isMostlyUtf8(bytes) {
-  const letters = new TextDecoder().decode(bytes.subarray(0, 1 << 20)).replace(/[\0-\x7f]+/g, '');
-  return letters.replaceAll('\ufffd', '').length > letters.length / 2;
-}
-
-/** Cyrillic words consist of bytes above 127. Western words have such bytes among ASCII letters. @param {Uint8Array} bytes */
-function codePage(bytes) {
-  const isAsciiLetter = (/** @type {number} */ byte) => (byte | 32) >= 97 && (byte | 32) <= 122;
-  let cyrillic = 0;
-  for (let i = 0; i < bytes.length; i++) {
-    if (bytes[i] >= 0xc0) {
-      cyrillic += isAsciiLetter(bytes[i - 1]) || isAsciiLetter(bytes[i + 1]) ? -1 : Number(bytes[i + 1] >= 0xc0);
-    }
-  }
-  return cyrillic > 0 ? 'windows-1251' : 'windows-1252';
-}
-
-/** @param {Uint8Array} bytes @param {string} encoding @returns {string} without a byte order mark */
-export function decode(bytes, encoding) {
-  try {
-    // DOS programs end a file with Ctrl-Z.
-    const text = new TextDecoder(encoding, { fatal: true }).decode(bytes);
-    return text.endsWith('\x1a') ? text.slice(0, -1) : text;
-  } catch {
-    const text = new TextDecoder(encoding).decode(bytes);
-    throw new FileProblem('csv_bad_encoding', { encoding, line: 1 + lineBreaks(text.slice(0, text.indexOf('\ufffd'))) });
-  }
-}
-
 /** @param {string} text */
-function lineBreaks(text) {
-  return text.match(/\r\n?|\n/g)?.length ?? 0;
+export const lineBreaks = (text) => text.match(/\r\n?|\n/g)?.length ?? 0;
+
+/** @param {Blob} file @param {string} encoding @returns {(from: number, to: number) => Promise<string>} decodes one piece after the other */
+function textOf(file, encoding) {
+  const decoder = new TextDecoder(encoding, { fatal: true, ignoreBOM: true });
+  return async (from, to) => {
+    try {
+      return decoder.decode(await file.slice(from, to).arrayBuffer(), { stream: to < file.size });
+    } catch (error) {
+      throw new FileProblem(error instanceof TypeError ? 'csv_bad_encoding' : 'csv_unreadable');
+    }
+  };
 }
 
-/** @param {CsvRecord} record */
-export const isBlank = ({ cells }) => !cells.some((cell) => cell?.trim());
+/** @param {Blob} file @param {string} encoding @returns {Promise<Format & {head: string}>} the delimiter is empty if the library finds none */
+export async function findFormat(file, encoding) {
+  const head = await textOf(file, encoding)(0, PIECE_BYTES);
+  const { meta, errors } = papa().parse(head, { preview: 1, skipEmptyLines: 'greedy', comments: '#', delimitersToGuess: DELIMITERS });
+  const found = errors.some((/** @type {{type: string}} */ { type }) => type === 'Delimiter') ? '' : meta.delimiter;
+  // A file can mix LF and CRLF, so both end at the LF.
+  return { file, encoding, head, delimiter: PREAMBLE.exec(head)?.[1] ?? found, newline: meta.linebreak.at(-1) };
+}
 
 /**
- * The records, each with the line in which it begins.
+ * The library does not say which cells had quotes. Only those can be an empty text, or end with a CR.
  *
+ * @param {any[]} cells of a record, which this changes
  * @param {string} text
+ * @param {number} at where the record begins in the text
  * @param {string} delimiter
- * @param {boolean} [withBlank] also those without content
- * @returns {Generator<CsvRecord>}
+ * @returns {number} how many lines the record has
  */
-export function* records(text, delimiter, withBlank = false) {
-  let at = SEP_LINE.exec(text)?.[0].length ?? 0;
-  let line = at > 0 ? 2 : 1;
-  const endsCell = () => at >= text.length || text[at] === delimiter || text[at] === '\n' || text[at] === '\r';
-
-  /** @param {number} open where its quote is @param {number} column */
-  const quotedCell = (open, column) => {
-    let close = text.indexOf('"', open + 1);
-    while (close >= 0 && text[close + 1] === '"') {
-      close = text.indexOf('"', close + 2);
-    }
-    for (at = close + 1; text[at] === ' '; ) {
-      at++;
-    }
-    if (close < 0 || !endsCell()) {
-      throw new FileProblem('csv_bad_quote', { line, column });
-    }
-    const cell = text.slice(open + 1, close).replaceAll('""', '"');
-    line += lineBreaks(cell);
-    return cell;
-  };
-
-  /** @param {number} column */
-  const cell = (column) => {
-    const start = at;
-    while (text[at] === ' ') {
-      at++;
-    }
+function markNulls(cells, text, at, delimiter) {
+  let lines = 1;
+  for (let i = 0; i < cells.length; i++) {
+    const cell = cells[i];
+    const isLast = i === cells.length - 1;
     if (text[at] === '"') {
-      return quotedCell(at, column);
+      lines += lineBreaks(cell);
+      const written = cell.includes('"') ? cell.replaceAll('"', '""') : cell;
+      at = isLast ? at : text.indexOf(delimiter, at + written.length + 2) + delimiter.length;
+    } else {
+      cells[i] = (isLast && cell.endsWith('\r') ? cell.slice(0, -1) : cell) || null;
+      at += cell.length + delimiter.length;
     }
-    while (!endsCell()) {
-      at++;
+  }
+  return lines;
+}
+
+/** @param {Format} format @param {(record: CsvRecord) => void} take @param {AbortSignal} [signal] */
+export async function readRecords({ file, encoding, delimiter, newline, isPadded }, take, signal) {
+  // The library knows a quote only as the first character of a cell.
+  const padding = isPadded && new RegExp(`([${delimiter}\\r\\n]|^) *("[^"]*(?:""[^"]*)*"?)?`, 'g');
+  const read = textOf(file, encoding);
+  let [text, start, line] = ['', 0, 1];
+  /** @param {{data: string[][], errors: unknown[], meta: {cursor: number}}} parsed */
+  const step = ({ data: [cells], errors, meta }) => {
+    if (errors.length > 0 || cells.length > MAX_CELLS) {
+      throw errors.length > 0 ? new FileProblem('csv_bad_quote', { line }) : new FileProblem('csv_too_wide', { line, count: MAX_CELLS });
     }
-    return text.slice(start, at) || null;
+    // The last line break begins no record.
+    if (start < text.length) {
+      const record = { line, cells };
+      line += markNulls(cells, text, start, delimiter);
+      take(record);
+    }
+    start = meta.cursor;
   };
-
-  while (at < text.length) {
-    /** @type {CsvRecord} */
-    const record = { line, cells: [] };
-    do {
-      record.cells.push(cell(record.cells.length + 1));
-    } while (text[at++] === delimiter);
-    at += Number(text[at - 1] === '\r' && text[at] === '\n');
-    line++;
-    if (withBlank || !isBlank(record)) {
-      yield record;
+  const parser = new (papa().Parser)({ delimiter, newline, step });
+  for (let from = 0, to = PIECE_BYTES; from < file.size; from = to, to += Math.max(PIECE_BYTES, text.length)) {
+    text += await read(from, to);
+    signal?.throwIfAborted();
+    const preamble = (from === 0 && PREAMBLE.exec(text)?.[0]) || '';
+    // DOS programs end a file with Ctrl-Z.
+    const end = to >= file.size && text.endsWith('\x1a') ? -1 : undefined;
+    [text, start, line] = [text.slice(preamble.length, end), 0, line + lineBreaks(preamble)];
+    if (text.includes('\0')) {
+      throw new FileProblem('csv_nul', { line: line + lineBreaks(text.slice(0, text.indexOf('\0'))) });
+    }
+    text = padding ? text.replace(padding, '$1$2') : text;
+    parser.parse(text, 0, to < file.size);
+    text = text.slice(start);
+    if (text.length > MAX_RECORD_LENGTH) {
+      throw new FileProblem('csv_too_long', { line });
     }
   }
-}
-
-/** The first records, up to one that cannot be read. @param {string} text @param {string} delimiter @param {boolean} [withBlank] */
-export function sample(text, delimiter, withBlank = false) {
-  /** @type {CsvRecord[]} */
-  const found = [];
-  try {
-    for (const record of records(text, delimiter, withBlank)) {
-      if (found.push(record) === SAMPLE) {
-        break;
-      }
-    }
-  } catch {
-    // Another delimiter may fit. If none does, reading the whole file reports the problem.
-  }
-  return found;
-}
-
-/** The delimiter with which the most records have the same number of cells. @param {string} text */
-export function findDelimiter(text) {
-  const named = SEP_LINE.exec(text)?.[1];
-  if (named) {
-    return named;
-  }
-  const scores = DELIMITERS.map((delimiter) => {
-    const found = sample(text, delimiter);
-    const wide = found.filter(({ cells }) => cells.length > 1);
-    // One name above rows of data is the header of one column, whose values contain this character.
-    if (wide.length === 0 || (wide[0] !== found[0] && (wide.length === 1 || wide[0].cells.some(looksLikeData)))) {
-      return 0;
-    }
-    return Math.max(...wide.map(({ cells }) => wide.filter((other) => other.cells.length === cells.length).length));
-  });
-  return DELIMITERS[scores.indexOf(Math.max(...scores))];
 }

@@ -1,15 +1,14 @@
-// Prepares a spreadsheet's CSV for the API's import, which takes only the format of COPY.
+// Surveys a spreadsheet's CSV, and prepares it for the API's import, which takes only the format of COPY.
 
 import { ColumnSurvey } from './column-survey.js';
-import { csv, withoutApostrophe } from './csv.js';
+import { field, withoutApostrophe, withQuotes } from './csv.js';
 import { isTotal, NO_REPAIRS } from './misfits.js';
-import { isPadded } from './sheet.js';
-import { FileProblem, isBlank, records } from './spreadsheet.js';
+import { unchangedValues } from './rounding.js';
+import { FileProblem, readRecords } from './spreadsheet.js';
 import { valueFor } from './values.js';
 
 /** @typedef {import('./sheet.js').Sheet} Sheet */
-/** @typedef {import('./values.js').Target} Target */
-/** @typedef {import('./values.js').Conventions} Conventions */
+/** @typedef {import('./spreadsheet.js').CsvRecord} CsvRecord */
 /** @typedef {import('./misfits.js').Repairs} Repairs */
 
 /**
@@ -17,108 +16,98 @@ import { valueFor } from './values.js';
  * @property {string[]} names has an empty one for a column that has data but no name
  * @property {ColumnSurvey[]} columns
  * @property {number} rows how many with content are imported
- * @property {{count: number, firstLine: number, hasEmptyText: boolean}} blank the rows without content
+ * @property {{count: number, firstLine: number, hasText: boolean}} blank the rows without content
  * @property {boolean} hasApostrophes such as an export puts before a text that looks like a formula
- * @property {boolean} isExport
+ * @property {boolean} hasFormulas without such an apostrophe
+ * @property {boolean} isExport whether it has the form of one
  * @property {number} leftOut how many rows the repairs leave out
- * @property {import('./spreadsheet.js').CsvRecord} [total] a row at the end that is labelled as a total
+ * @property {CsvRecord} [total] a row at the end that is labelled as a total
  */
 
 /**
- * The values of a column that are stored differently from how they are written.
+ * What the user has decided about a file. It has a target for each column that is imported.
  *
- * @typedef {object} Changes
- * @property {number} count
- * @property {Map<string, {line: number, value: string | null}>} first the first different ones, by how they are written
+ * @typedef {{sheet: Sheet, targets: (import('./values.js').Target | undefined)[], options: import('./values.js').Options, repairs: Repairs}} Reading
  */
+
+/** @typedef {{count: number, first: Map<string, {line: number, value: string | null}>}} Changes  a column's values that differ from their cells */
 
 /** The dialog lists this many different changed values of a column. */
 export const MAX_CHANGES = 100;
 
-/** The page can draw itself after this many records. */
-const BATCH = 20_000;
+/** These are the limits of PostgreSQL and of the API. */
+const [MAX_COLUMNS, MAX_BODY_LENGTH] = [1600, 2 ** 30];
 
 /** A total can have this many rows of notes below it. */
 const NOTES = 3;
 
-/** @param {AbortSignal | undefined} signal */
-async function pause(signal) {
-  await new Promise((resolve) => setTimeout(resolve));
-  signal?.throwIfAborted();
-}
+/** @param {CsvRecord} record */
+const isBlank = ({ cells }) => !cells.some((cell) => cell?.trim());
 
 /**
- * The header and the rows. A line with nothing in it is a row only in a file of one column, where it means NULL.
+ * Reads the header and the rows. A line with nothing in it is a row only in a file of one column, where it means NULL.
  *
  * @param {Sheet} sheet
- */
-function* headerAndRows({ text, delimiter, headerLine }) {
-  let width = 0;
-  for (const record of records(text, delimiter, true)) {
-    const { line, cells } = record;
-    if (line >= headerLine && (!isBlank(record) || (line === headerLine && cells[0]) || cells.length > 1 || cells[0] === '' || width === 1)) {
-      width ||= cells.length;
-      yield record;
-    }
-  }
-}
-
-/**
- * Reads the whole file once.
- *
- * @param {Sheet} sheet
- * @param {Repairs} [repairs]
+ * @param {(record: CsvRecord, width: number) => void} take
  * @param {AbortSignal} [signal]
- * @returns {Promise<Survey>}
  */
-export async function survey(sheet, repairs = NO_REPAIRS, signal = undefined) {
-  const { headerLine, isExport = false } = sheet;
-  const blank = { count: 0, firstLine: 0, hasEmptyText: false };
-  /** @type {Survey} */
-  const found = { names: [], columns: [], rows: 0, leftOut: 0, blank, hasApostrophes: false, isExport };
+function readSheet(sheet, take, signal) {
   let width = 0;
-  let belowTotal = 0;
-  let read = 0;
-  for (const record of headerAndRows(sheet)) {
-    if (++read % BATCH === 0) {
-      await pause(signal);
+  /** @param {CsvRecord} record */
+  const takeRow = (record) => {
+    const { line, cells } = record;
+    if (line >= sheet.headerLine && (cells.length > 1 || width === 1 || cells[0] === '' || (line === sheet.headerLine ? cells[0] : cells[0]?.trim()))) {
+      width ||= cells.length;
+      take(record, width);
     }
+  };
+  return readRecords(sheet, takeRow, signal);
+}
+
+/** Reads the whole file once. @param {Sheet} sheet @param {Repairs} [repairs] @param {AbortSignal} [signal] @returns {Promise<Survey>} */
+export async function survey(sheet, repairs = NO_REPAIRS, signal = undefined) {
+  const isExport = !!sheet.mayBeExport && sheet.headerLine === 1;
+  const blank = { count: 0, firstLine: 0, hasText: false };
+  /** @type {Survey} */
+  const found = { names: [], columns: [], rows: 0, leftOut: 0, blank, hasApostrophes: false, hasFormulas: false, isExport, total: undefined };
+  let belowTotal = 0;
+  /** @param {CsvRecord} record @param {number} width */
+  const take = (record, width) => {
     const { line, cells } = record;
     const filled = cells.findLastIndex((cell) => (isExport ? cell !== null : cell?.trim())) + 1;
-    if (line === headerLine) {
-      found.names = cells.slice(0, filled).map((cell) => (isExport ? withoutApostrophe(cell ?? '') : (cell?.trim() ?? '')));
-    }
-    width ||= cells.length;
     if (filled > width) {
-      throw new FileProblem('csv_too_wide', { line, column: filled, count: width });
+      throw new FileProblem('csv_other_width', { line, cells: cells.length, count: width });
+    }
+    if (filled > MAX_COLUMNS) {
+      throw new FileProblem('csv_too_wide', { line, count: MAX_COLUMNS });
     }
     while (found.columns.length < filled) {
       found.columns.push(new ColumnSurvey());
     }
-    if (line === headerLine) {
-      continue;
-    }
-    const kept = repairs.apply(record);
+    const isHeader = line === sheet.headerLine;
+    const kept = isHeader ? cells : repairs.apply(record);
     for (let i = 0; kept && i < filled; i++) {
       const cell = kept[i];
-      found.columns[i].add(cell?.trim() ?? '', record);
-      found.columns[i].hasEmptyText ||= isExport && cell?.trim() === '';
-      found.hasApostrophes ||= !!cell && withoutApostrophe(cell) !== cell;
+      if (cell) {
+        found.hasApostrophes ||= withoutApostrophe(cell) !== cell;
+        found.hasFormulas ||= cell[0] === '=' || cell[0] === '+' || cell[0] === '@';
+      }
+      found.columns[i].hasEmptyText ||= isExport && cell === '';
+      found.columns[i].add((!isHeader && cell?.trim()) || '', record);
     }
-    if (isBlank(record)) {
+    if (isHeader) {
+      found.names = cells.map((cell) => cell ?? '');
+    } else if (isBlank(record)) {
       blank.count++;
       blank.firstLine ||= line;
-      blank.hasEmptyText ||= cells.includes('');
-      continue;
+      blank.hasText ||= filled > 0 || cells.includes('');
+    } else {
+      found[kept ? 'rows' : 'leftOut']++;
+      belowTotal = isTotal(record) ? 0 : belowTotal + 1;
+      found.total = belowTotal === 0 ? record : belowTotal > NOTES ? undefined : found.total;
     }
-    found[kept ? 'rows' : 'leftOut']++;
-    if (isTotal(record)) {
-      found.total = record;
-      belowTotal = 0;
-    } else if (++belowTotal > NOTES) {
-      found.total = undefined;
-    }
-  }
+  };
+  await readSheet(sheet, take, signal);
   if (found.rows + found.leftOut + blank.count === 0) {
     throw new FileProblem('csv_empty');
   }
@@ -126,122 +115,91 @@ export async function survey(sheet, repairs = NO_REPAIRS, signal = undefined) {
 }
 
 /**
- * The conventions that the file shows without doubt.
- *
- * @param {Survey} found
- * @param {(Target | undefined)[]} targets
- * @param {string} delimiter
- * @returns {Conventions}
- */
-export function findConventions({ columns }, targets, delimiter) {
-  /** @param {string} category @param {string[]} both */
-  const shown = (category, both) => both.filter((one) => columns.some((column, i) => targets[i]?.category === category && column.conventions.has(one)));
-  const [numbers, dates] = [shown('N', ['point', 'comma']), shown('D', ['dmy', 'mdy'])];
-  // A spreadsheet that writes decimal commas does not separate cells with commas, so 1.234 is a fraction there.
-  const onlyPoints = delimiter === ',' && numbers.length === 0 && !columns.some((column, i) => targets[i]?.category === 'N' && column.hasComma);
-  return { number: numbers.length === 1 ? numbers[0] : onlyPoints ? 'point' : '', date: dates.length === 1 ? dates[0] : '' };
-}
-
-/** @param {(string | null)[]} values */
-function copyLine(values) {
-  return `${values.map((value) => (value === null ? '' : `"${value.replaceAll('"', '""')}"`)).join(',')}\n`;
-}
-
-/**
- * What the user has decided about a file.
- *
- * @typedef {[sheet: Sheet, targets: (Target | undefined)[], conventions: Conventions, repairs?: Repairs]} Reading
- *   targets has one for each column of the file; undefined leaves the column out
- */
-
-/**
- * The rows as they are imported.
- *
  * @param {Reading} reading
+ * @param {(row: string, line: number) => void} take is given each row in the format of COPY
  * @param {(column: number, line: number, cell: string, value: string | null) => void} onChange is told each value that differs from its cell
+ * @param {AbortSignal} [signal]
  */
-function* importedRows([sheet, targets, conventions, repairs = NO_REPAIRS], onChange) {
-  const used = targets.flatMap((target, i) => (target ? [{ target, i }] : []));
-  let trims = false;
-  for (const record of headerAndRows(sheet)) {
+function convert({ sheet, targets, options, repairs }, take, onChange, signal) {
+  const used = targets.flatMap((target, i) => (target ? [{ target, i, unchanged: unchangedValues(target) }] : []));
+  /** @param {CsvRecord} record */
+  const takeRow = (record) => {
     const { line, cells } = record;
-    if (line === sheet.headerLine) {
-      trims = !sheet.isExport && isPadded(cells);
-      continue;
-    }
-    const kept = (conventions.keepsBlankRows || !isBlank(record)) && repairs.apply(record);
+    const kept = line !== sheet.headerLine && (options.blank === 'keep' || !isBlank(record)) && repairs.apply(record);
     if (!kept) {
-      continue;
+      return;
     }
-    const values = used.map(({ target, i }) => {
-      const cell = trims && kept[i] ? kept[i].trim() || null : (kept[i] ?? null);
-      const value = cell === null ? null : valueFor(cell, target, conventions, line, sheet.isExport);
-      const written = trims && cells[i] ? cells[i].replace(/^ /, '') || null : (cells[i] ?? null);
+    const fields = used.map(({ target, i, unchanged }) => {
+      const [written, cell] = [cells[i] ?? null, kept[i] ?? null];
+      if (cell !== null && unchanged?.test(cell)) {
+        return cell;
+      }
+      const value = cell === null ? null : valueFor(cell, target, options, line);
       if (written !== null && written !== value) {
         onChange(i, line, written, value);
       }
-      return value;
+      return withQuotes(value);
     });
-    yield { line, values };
-  }
+    take(`${fields.join(',')}\n`, line);
+  };
+  return readSheet(sheet, takeRow, signal);
 }
 
-/**
- * @param {Sheet} sheet
- * @param {(Target | undefined)[]} targets
- * @param {Conventions} conventions
- * @param {Repairs} [repairs]
- * @param {AbortSignal} [signal]
- * @returns {Promise<{body: Blob, lines: number[], changes: Changes[]}>} lines has the file's line for each line that COPY counts
- */
-export async function prepare(sheet, targets, conventions, repairs = NO_REPAIRS, signal = undefined) {
+/** The browser keeps large blobs on disk, so the page holds only a piece of the text. @param {(add: (text: string) => void) => Promise<void>} write */
+async function blobOf(write) {
+  /** @type {Blob[]} */
+  const parts = [];
+  let [piece, length] = ['', 0];
+  await write((text) => {
+    piece += text;
+    length += text.length;
+    if (length > MAX_BODY_LENGTH) {
+      throw new FileProblem('csv_too_large');
+    }
+    if (piece.length > 2 ** 18) {
+      parts.push(new Blob([piece]));
+      piece = '';
+    }
+  });
+  return new Blob([...parts, piece], { type: 'text/csv' });
+}
+
+/** @param {Reading} reading @param {AbortSignal} [signal] @returns {Promise<{rows: Blob, changes: Changes[]}>} without the header, whose names can still change */
+export async function prepare(reading, signal) {
   /** @type {Changes[]} */
-  const changes = targets.map(() => ({ count: 0, first: new Map() }));
-  const rows = importedRows([sheet, targets, conventions, repairs], (column, line, cell, value) => {
+  const changes = reading.targets.map(() => ({ count: 0, first: new Map() }));
+  /** @type {Parameters<typeof convert>[2]} */
+  const onChange = (column, line, cell, value) => {
     const { first } = changes[column];
     changes[column].count++;
     if (first.size < MAX_CHANGES && !first.has(cell)) {
       first.set(cell, { line, value });
     }
-  });
-  /** @type {Blob[]} */
-  const parts = [];
-  let batch = [copyLine(targets.flatMap((target) => target?.name ?? []))];
-  const lines = [0, sheet.headerLine];
-  for (const { line, values } of rows) {
-    const row = copyLine(values);
-    for (let at = row.indexOf('\n'); at >= 0; at = row.indexOf('\n', at + 1)) {
-      lines.push(line);
-    }
-    if (batch.push(row) === BATCH) {
-      parts.push(new Blob(batch));
-      batch = [];
-      await pause(signal);
-    }
-  }
-  return { body: new Blob([...parts, ...batch], { type: 'text/csv' }), lines, changes };
+  };
+  return { rows: await blobOf((add) => convert(reading, add, onChange, signal)), changes };
 }
 
-/**
- * Lists every value that differs from its cell, as a CSV file.
- *
- * @param {Reading} reading
- * @param {string[]} headings of the line, the column, the cell and the value
- */
-export async function listChanges(reading, headings) {
-  const fields = headings.map((name) => ({ name, dataTypeID: 0 }));
-  const header = csv({ fields, rows: [] });
-  const parts = [new Blob([header])];
-  /** @type {(string | null)[][]} */
-  const rows = [];
-  const flush = () => parts.push(new Blob([csv({ fields, rows: rows.splice(0) }).slice(header.length)]));
-  let read = 0;
-  for (const _ of importedRows(reading, (column, line, cell, value) => rows.push([String(line), reading[1][column]?.name ?? '', cell, value]))) {
-    if (++read % BATCH === 0) {
-      flush();
-      await pause(undefined);
-    }
-  }
-  flush();
-  return new Blob(parts, { type: 'text/csv' });
+/** Reads the file again to find the line that COPY has named. COPY also counts the header. @param {Reading} reading @param {number} named */
+export async function lineInFile(reading, named) {
+  let [counted, found] = [1, 0];
+  const done = new AbortController();
+  /** @param {string} row @param {number} line */
+  const take = (row, line) => {
+    found = counted < named ? line : found;
+    counted += row.split('\n').length - 1;
+    return counted >= named && done.abort();
+  };
+  await convert(reading, take, () => {}, done.signal).catch(() => {});
+  return counted >= named ? found : 0;
+}
+
+/** Lists every value that differs from its cell, as a CSV file. @param {Reading} reading @param {string[]} headings of the line, column, cell and value */
+export function listChanges(reading, headings) {
+  return blobOf((add) => {
+    const addLine = (/** @type {(string | null)[]} */ values) => add(`${values.map((value) => field(value, false)).join(',')}\r\n`);
+    /** @type {Parameters<typeof convert>[2]} */
+    const onChange = (column, line, cell, value) => addLine([String(line), reading.targets[column]?.name ?? '', cell, value]);
+    addLine(headings);
+    return convert(reading, () => {}, onChange);
+  });
 }

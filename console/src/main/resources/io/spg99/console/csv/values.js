@@ -1,57 +1,46 @@
 // Decides which value an import stores for a cell.
 
-import { numberReadings, truthOf, valuesOf } from './cells.js';
+import { numberReadings, truthOf, withoutCurrency } from './cells.js';
 import { withoutApostrophe } from './csv.js';
 import { dateReadings, readDate } from './dates.js';
 import { ISO, storedDate, storedNumber, storedText } from './rounding.js';
 import { FileProblem } from './spreadsheet.js';
 
 /**
- * The column of the table that a column of the file goes to.
+ * The column of the table that a column of the file goes to, and how that is read.
  *
- * @typedef {{name: string, category: string, type: string}} Target  category is pg_type.typcategory, and type is no domain
+ * @typedef {object} Target
+ * @property {string} name
+ * @property {string} category pg_type.typcategory
+ * @property {string} type no domain
+ * @property {string} convention "point" or "comma" for numbers, "dmy", "mdy" or "ymd" for dates; empty if it is not known
+ * @property {boolean} [hasOneCurrency]
+ * @property {string[] | null} [choices] of an enum
  */
 
-/**
- * @typedef {object} Conventions
- * @property {string} number empty if it is not known
- * @property {string} date empty if it is not known
- * @property {number} [firstYear]
- * @property {boolean} [removesApostrophes] that an export has added
- * @property {boolean} [keepsBlankRows]
- */
+/** @typedef {{firstYear?: number, apostrophes?: string, blank?: string, isExport?: boolean}} Options  apply to the whole file */
 
-/**
- * @param {string} written
- * @param {Target} target
- * @param {Conventions} conventions
- * @param {number} line
- * @param {boolean} [isExport] then spaces and empty texts are values, as in an enum, JSON or XML
- * @returns {string | null} what is not understood stays as it is, and PostgreSQL decides about it
- */
-export function valueFor(written, { name, category, type }, conventions, line, isExport = false) {
-  const cell = conventions.removesApostrophes ? withoutApostrophe(written) : written;
-  if (category === 'S' || (isExport && !['N', 'D', 'B'].includes(category))) {
+/** @param {string} written @param {Target} target @param {Options} options @param {number} line @returns {string | null} what is not understood is left to PostgreSQL */
+export function valueFor(written, { name, category, type, convention, hasOneCurrency, choices }, { firstYear, apostrophes, isExport = false }, line) {
+  const cell = apostrophes === 'remove' ? withoutApostrophe(written) : written;
+  if (category === 'S') {
     return storedText(cell, type);
   }
   const text = cell.trim();
-  if (!text) {
-    return null;
-  }
   if (category !== 'N' && category !== 'D') {
-    return (category === 'B' && !/^(true|false)$/i.test(text) && truthOf(text)) || text;
+    // An export has these spaces and empty texts because they are values, as in an enum or XML.
+    const isExact = category === 'E' ? choices?.includes(cell) !== false : !cell || /^(json|xml|"char")$/.test(type);
+    return isExport && isExact ? cell : (category === 'B' && !/^(true|false)$/i.test(text) && truthOf(text)) || text || null;
   }
-  if (category === 'D' && ISO.test(text)) {
-    return storedDate(text, type);
+  if (!text || (category === 'D' && ISO.test(text))) {
+    return text ? storedDate(text, type) : null;
   }
-  const kind = category === 'N' ? 'number' : 'date';
-  const readings = kind === 'number' ? numberReadings(text) : dateReadings(text, conventions.firstYear);
-  const values = valuesOf(readings);
-  const convention = conventions[kind];
-  const chosen = convention === 'ymd' ? readDate(text, convention, conventions.firstYear) : readings[convention];
-  const value = !convention && values.length === 1 ? values[0] : chosen;
-  if (value === undefined && values.length > 0) {
-    throw new FileProblem(kind === 'number' ? 'csv_which_number' : 'csv_which_date', { line, column: name, value: text });
+  const readings = category === 'D' ? dateReadings(text, firstYear) : numberReadings(hasOneCurrency && type !== 'money' ? withoutCurrency(text) : text);
+  const [one, other] = Object.values(readings);
+  const only = one && other && one !== other ? undefined : (one ?? other);
+  const value = convention === 'ymd' ? readDate(text, convention, firstYear) : convention ? readings[convention] : only;
+  if (value === undefined && (one || other)) {
+    throw new FileProblem('csv_other_form', { line, column: name, value: text });
   }
-  return kind === 'date' ? storedDate(value ?? text, type) : value === undefined ? text : storedNumber(value, type, isExport);
+  return category === 'D' ? storedDate(value ?? text, type) : value === undefined ? text : storedNumber(value, type, isExport);
 }

@@ -28,7 +28,7 @@ public final class ConsoleFiles {
 
     /** The keys are the names in the path. */
     private static final Map<String, String> LIBRARIES =
-            Map.of("lit-html", "lit-html", "uplot", "uplot", "codemirror", "codemirror");
+            Map.of("lit-html", "lit-html", "uplot", "uplot", "codemirror", "codemirror", "papaparse", "papaparse");
 
     private static final Map<String, String> TYPES = Map.of(
             "html", "text/html; charset=UTF-8",

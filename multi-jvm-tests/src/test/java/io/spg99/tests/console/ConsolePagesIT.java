@@ -588,6 +588,8 @@ class ConsolePagesIT {
         tabs.open("tables");
         browser.click("button", "New table from CSV");
         browser.write("dialog input[type=file]", good.toString());
+        browser.see("dialog .problem", "The file has another encoding.");
+        tabs.choose("select[name=encoding]", "windows-1251");
         browser.see(".mapping th", NASTY);
         check();
         tabs.submit();
@@ -596,11 +598,36 @@ class ConsolePagesIT {
 
         browser.click("button", "Import CSV");
         browser.write("dialog input[type=file]", bad.toString());
+        browser.see("dialog .problem", "The file has another encoding.");
+        tabs.choose("select[name=encoding]", "windows-1251");
         browser.see(".mapping caption", "2");
         browser.see(".misfits li", "“много” in the column “Сумма” is not a number.");
         browser.click("dialog button", "Import");
         browser.see("dialog .problem", "Line 6, column “Сумма”: A value is invalid. Invalid input syntax");
         assertEquals("2", tabs.sql("SELECT count(*) FROM sales_1"));
+    }
+
+    @Test
+    void givenColumnsWithTwoReadings_whenTheUserAnswersAndRenames_thenEachIsReadInItsOwnWay() throws IOException {
+        Path file =
+                Files.writeString(directory.resolve("parcels.csv"), "part;kg;day;xmin\n1.1;1,250;01/02/2026;1,250\n");
+        tabs.open("tables");
+        browser.click("button", "New table from CSV");
+        browser.write("dialog input[type=file]", file.toString());
+        browser.see(".csv-question", "Line 2, column “kg”");
+        check();
+        tabs.choose("select[name=form-1]", "comma");
+        browser.see(".csv-question", "Line 2, column “day”");
+        tabs.choose("select[name=form-2]", "mdy");
+        tabs.choose("select[name=form-3]", "point");
+        browser.see(".mapping td", "read as 1250");
+        browser.write("input[name=name-1]", "part");
+        browser.click("dialog button", "Import");
+        browser.see("dialog .problem", "The name “part” belongs to another column");
+        browser.write("input[name=name-1]", "weight");
+        tabs.submit();
+        assertEquals(
+                "1.1 1.250 2026-01-02 1250", tabs.sql("SELECT concat_ws(' ', part, weight, day, xmin_2) FROM parcels"));
     }
 
     @Test

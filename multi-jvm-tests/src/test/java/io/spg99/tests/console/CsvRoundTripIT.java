@@ -10,19 +10,16 @@ import io.spg99.harness.process.Program;
 import io.spg99.testrules.Ci;
 import io.spg99.testrules.Seed;
 import io.spg99.testrules.Slow;
+import io.spg99.testrules.WebJars;
 import io.spg99.tests.support.OwnTenant;
 import io.spg99.tests.support.SharedDev;
-import java.io.IOException;
 import java.io.InputStream;
-import java.net.JarURLConnection;
 import java.net.URL;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Objects;
-import java.util.jar.JarEntry;
-import java.util.jar.JarFile;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -46,7 +43,7 @@ class CsvRoundTripIT {
             Files.copy(script, directory.resolve(SCRIPT));
         }
         Files.writeString(directory.resolve("package.json"), "{\"type\": \"module\"}");
-        unpackLit(directory.resolve("node_modules/lit-html"));
+        WebJars.installForNode(directory);
         try (OwnTenant tenant = OwnTenant.create(dev)) {
             ProcessBuilder node = new ProcessBuilder("node", SCRIPT)
                     .directory(directory.toFile())
@@ -66,24 +63,5 @@ class CsvRoundTripIT {
 
     private static URL resource(String name) {
         return Objects.requireNonNull(CsvRoundTripIT.class.getResource(name), name);
-    }
-
-    /** The WebJar is the library's package of npm, below its name and version. */
-    private static void unpackLit(Path target) throws IOException {
-        JarURLConnection connection =
-                (JarURLConnection) resource("/META-INF/maven/org.webjars.npm/lit-html/pom.properties")
-                        .openConnection();
-        connection.setUseCaches(false);
-        try (JarFile jar = connection.getJarFile()) {
-            for (JarEntry entry : jar.stream().toList()) {
-                String name = entry.getName().replaceFirst("^META-INF/resources/webjars/lit-html/[^/]+/", "");
-                if (name.equals("package.json") || (name.startsWith("node/") && name.endsWith(".js"))) {
-                    Files.createDirectories(target.resolve(name).getParent());
-                    try (InputStream in = jar.getInputStream(entry)) {
-                        Files.copy(in, target.resolve(name));
-                    }
-                }
-            }
-        }
     }
 }

@@ -13,6 +13,8 @@
  *   TOKEN   for the next order: at the login of a shared backend, and as the answer to each order
  *   ended   in place of the last error, because only the Gateway knows what to tell the client
  *
+ * The parameter spg99.login_id shows the ID of the present login, so that logs can say whose statement has run.
+ *
  * A backend touches the file LOGINS/ID at each check. The node renames it to LOGINS/ID.ended (EndedLogins.java).
  */
 #ifndef SESSION_ENDING_H
@@ -42,8 +44,9 @@ static emit_log_hook_type next_ending_log_hook;
 /* It is USER_TIMEOUT or more once the backend has had a login. */
 static TimeoutId login_timer;
 
-/* These four change only while the timer is off. */
+/* These five change only while the timer is off. */
 static bool has_login;
+static char login_id[21];
 static int64_t login_expires_ms;
 static char login_file[64];
 static char ended_file[64];
@@ -89,15 +92,14 @@ check_login_end(void)
 static void
 take_login(const char *text)
 {
-    char id[21];
     int64_t left_ms;
 
-    has_login = sscanf(text, "%20[0-9a-f] %15" SCNd64, id, &left_ms) == 2;
+    has_login = sscanf(text, "%20[0-9a-f] %15" SCNd64, login_id, &left_ms) == 2;
     if (!has_login)
         return;
     login_expires_ms = monotonic_ms() + left_ms;
-    sprintf(login_file, LOGINS "/%s", id);
-    sprintf(ended_file, LOGINS "/%s.ended", id);
+    sprintf(login_file, LOGINS "/%s", login_id);
+    sprintf(ended_file, LOGINS "/%s.ended", login_id);
     if (login_timer < USER_TIMEOUT)
         login_timer = RegisterTimeout(USER_TIMEOUT, check_login_end);
 }
@@ -175,9 +177,19 @@ explain_login_end(ErrorData *error)
         next_ending_log_hook(error);
 }
 
+static const char *
+show_login_id(void)
+{
+    return has_login ? login_id : "";
+}
+
 static void
 install_ending(void)
 {
+    static char *unused;
+
+    DefineCustomStringVariable("spg99.login_id", "The temporary login that this backend works for.", NULL, &unused, "",
+                               PGC_INTERNAL, GUC_NO_SHOW_ALL, NULL, NULL, show_login_id);
     DefineCustomStringVariable(LOGIN_END, "The temporary login that the Gateway has opened a backend for.", NULL,
                                &login_end_field, "", PGC_BACKEND, GUC_NO_SHOW_ALL, NULL, NULL, NULL);
     next_ending_log_hook = emit_log_hook;

@@ -21,6 +21,7 @@
 #include <stdatomic.h>
 
 #include "session_changes.h"
+#include "session_ending.h"
 #include "spg99_builtins.h"
 
 #define SIGNAL "spg99.signal"
@@ -247,10 +248,31 @@ cancel_client(FunctionCallInfo call)
     return signal_client(call, false);
 }
 
+/* The ended backend's own line names nobody. LogRows.java adds who holds the login at the end of this one. */
+static void
+log_termination(int id)
+{
+    /* A session that has ended itself must not end here already. */
+    InterruptHoldoffCount++;
+    if (errstart(LOG_SERVER_ONLY, NULL))
+    {
+        errcode(ERRCODE_ADMIN_SHUTDOWN);
+        errmsg_internal("the session of process %d was ended with pg_terminate_backend by the role \"%s\"%s%s", id,
+                        MyProcPort->user_name, has_login ? ", using the temporary login " : "", show_login_id());
+        errfinish(__FILE__, __LINE__, __func__);
+    }
+    InterruptHoldoffCount--;
+}
+
+/* The agent is a superuser. It ends the pooled backends before each sleep, which no client notices. */
 static Datum
 terminate_client(FunctionCallInfo call)
 {
-    return signal_client(call, true);
+    const Datum ended = signal_client(call, true);
+
+    if (ended && MyProcPort != NULL && !superuser())
+        log_termination((int) call->args[0].value);
+    return ended;
 }
 
 /* ---- in the postmaster */

@@ -28,7 +28,7 @@ describe() {
     kind=library
     case $1 in
         spg99_guard | spg99_cpu | spg99_ctype | spg99_lz4 | spg99_errors | spg99_latency) ;;
-        spg99_read_only | spg99_statistics | spg99_upgrade | spg99_socket) ;;
+        spg99_read_only | spg99_statistics | spg99_upgrade | spg99_socket | spg99_interrupt) ;;
         spg99_databases | spg99_notable | spg99_preload | spg99_slots | spg99_age)
             options="$options -D_GNU_SOURCE"
             ;;

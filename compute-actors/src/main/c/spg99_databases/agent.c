@@ -16,6 +16,9 @@
 #define REQUEST "spg99_request.%s"
 #define ANSWER "spg99_answer.%s"
 
+/* The library spg99_session shows the session's temporary login in this parameter. */
+#define LOGIN_ID "spg99.login_id"
+
 /* A request must fit into one message between nodes. */
 #define MAX_REQUEST_BYTES 32768
 
@@ -212,6 +215,9 @@ raise_message(Fields *answer)
 Fields
 with_caller(Fields request)
 {
+    struct config_generic *login = find_option(LOGIN_ID, false, true, 0);
+
+    add_option(&request, LOGIN_ID, login == NULL ? "" : ShowGUCOption(login, false));
     if (!is_tenant(GetUserId()))
     {
         add_option(&request, "spg99.role", GetUserNameFromId(GetUserId(), false));

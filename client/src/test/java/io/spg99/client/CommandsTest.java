@@ -110,8 +110,8 @@ class CommandsTest {
         {"items": [{"id": "a1", "login_id": "3f9c2a7d41b08e65c0de"}], "missing_gateways": 0}"""));
         String with = platform.run("clients", "acme/shop").out();
 
-        assertTrue(without.matches("(?s).*ROLE +ADDRESS.*"), without);
-        assertTrue(with.matches("(?s).*ROLE +LOGIN +ADDRESS.* 3f9c2a7d41b08e65c0de .*"), with);
+        assertTrue(without.matches("(?s).*ROLE +PROCESS +ADDRESS.*"), without);
+        assertTrue(with.matches("(?s).*ROLE +LOGIN +PROCESS +ADDRESS.* 3f9c2a7d41b08e65c0de .*"), with);
     }
 
     @Test
@@ -411,7 +411,8 @@ class CommandsTest {
     void queriesNameTheirPeriodAndWhatBlocksThem() {
         platform.answers.put("/v2/tenants/acme/dbs/shop/queries", new Api.Answer(200, """
                 {"since": "2026-03-01T09:00:00Z", "until": "2026-03-02T00:00:00Z", "items": [{"calls": 1}],
-                 "running": [{"id": "7.1", "process": 7}, {"id": "8.2", "process": 8, "blocked_by": [0, 7, 9]}]}"""));
+                 "running": [{"id": "7.1", "process": 7}, {"id": "8.2", "process": 8, "blocked_by": [0, 7, 9]},
+                             {"id": "6.3", "process": 6, "blocked_by": [8, 9], "root_blocker": 7}], "running_total": 60}"""));
         assertEquals(
                 "These are the figures from 2026-03-01T09:00:00Z to 2026-03-02T00:00:00Z.\n",
                 platform.run(
@@ -428,6 +429,17 @@ class CommandsTest {
                 platform.reads);
         String running = platform.run("queries", "acme/shop", "--running").out();
         assertTrue(running.matches("(?s).*\n8.2 .* a prepared transaction, 7.1, process 9 .*"), running);
+        assertTrue(running.matches("(?s).*\n6.3 [ -]*7.1 .*"), running);
+        assertEquals(
+                "The list has only the first 3 of 60 sessions.",
+                platform.run("queries", "acme/shop", "--running")
+                        .err()
+                        .lines()
+                        .findFirst()
+                        .orElseThrow());
+        platform.answers.put("/v2/tenants/acme/dbs/shop/queries/7.1/end", new Api.Answer(202, "{\"id\": \"7.1\"}"));
+        platform.run("queries", "acme/shop", "--end", "7.1");
+        assertTrue(platform.changes.getLast().startsWith("POST /v2/tenants/acme/dbs/shop/queries/7.1/end"));
         assertRefused(Failure.WRONG_CALL, "neither --running", "queries", "acme/shop", "--running", "--since", "1h");
     }
 

@@ -79,6 +79,9 @@ public final class TemporaryLoginRows {
     /** A login together with its password, which nobody can read later. */
     public record Issued(Login login, Credentials credentials) {}
 
+    /** The key that has made a login, and the person or CI job whose sign-in has made that key. */
+    public record Holder(String keyId, String keyName, Optional<Person> person) {}
+
     private record Purpose(String keyId, String databaseId, SqlAccess sql) {}
 
     private final CatalogSql sql;
@@ -249,6 +252,25 @@ public final class TemporaryLoginRows {
                         limit,
                         offset,
                         wanted.values());
+    }
+
+    /** Returns empty if the database has no such login any more. */
+    public CompletionStage<Optional<Holder>> holder(DatabaseSpec database, String id) {
+        String select = "SELECT k.id, k.name, k.issuer, k.subject, k.person, k.run" + FROM
+                + " WHERE l.id = ? AND l.database_id = ?";
+        return sql.ofTenant(database.tenantId()).first(select, TemporaryLoginRows::holder, id, database.databaseId());
+    }
+
+    private static Holder holder(ResultSet row) throws SQLException {
+        String name = row.getString("person");
+        Optional<Person> person = name == null
+                ? Optional.empty()
+                : Optional.of(new Person(
+                        row.getString("issuer"),
+                        row.getString("subject"),
+                        name,
+                        Optional.ofNullable(row.getString("run"))));
+        return new Holder(row.getString("id"), row.getString("name"), person);
     }
 
     /** Returns the person of each of these logins that a sign-in has made. */

@@ -6,6 +6,8 @@ import com.fasterxml.jackson.databind.annotation.JsonNaming;
 import io.spg99.catalog.access.KeyScope;
 import io.spg99.catalog.access.Person;
 import io.spg99.lifecycle.view.Operation;
+import io.spg99.lifecycle.view.StateChange;
+import java.net.HttpURLConnection;
 import java.util.List;
 import java.util.Optional;
 
@@ -16,13 +18,23 @@ import java.util.Optional;
  * @param anonymous whether the caller showed no valid key, token or secret
  * @param tenantId empty if the request itself made the tenant, or named it in its body
  * @param tenant its name; it may be its id if {@code tenantId} is empty
+ * @param databases the names of the databases that the request has deleted with its object, for searches
  */
 public record AuditEntry(
-        KeyScope readers, boolean anonymous, Optional<String> tenantId, Optional<String> tenant, Body body) {
+        KeyScope readers,
+        boolean anonymous,
+        Optional<String> tenantId,
+        Optional<String> tenant,
+        Body body,
+        List<String> databases) {
 
     public static final String OK = "ok";
     public static final String REFUSED = "refused";
     public static final String FAILED = "failed";
+
+    public AuditEntry {
+        databases = List.copyOf(databases);
+    }
 
     /** The fields that are stored as JSON. {@code AuditEntry} in {@code openapi.json} describes them. */
     @JsonNaming(PropertyNamingStrategies.SnakeCaseStrategy.class)
@@ -76,6 +88,34 @@ public record AuditEntry(
     /** @param value empty if it is not recorded */
     public record Field(String name, Optional<String> value) {}
 
+    static AuditEntry ofExpiry(StateChange deletion) {
+        Optional<String> none = Optional.empty();
+        return new AuditEntry(
+                KeyScope.TENANT,
+                false,
+                none,
+                Optional.of(deletion.tenant()),
+                new Body(
+                        none,
+                        none,
+                        "platform",
+                        none,
+                        none,
+                        "expireDatabase",
+                        Optional.of(deletion.name()),
+                        none,
+                        List.of(new Field("id", Optional.of(deletion.databaseId()))),
+                        List.of(),
+                        OK,
+                        HttpURLConnection.HTTP_OK,
+                        none,
+                        none,
+                        none,
+                        none,
+                        none),
+                List.of());
+    }
+
     /** Returns the entry without the parts that a caller can vary at will, so that many requests share it. */
     public AuditEntry withoutDetails() {
         Optional<String> none = Optional.empty();
@@ -101,6 +141,7 @@ public record AuditEntry(
                         anonymous ? none : body.person(),
                         anonymous ? none : body.issuer(),
                         anonymous ? none : body.subject(),
-                        anonymous ? none : body.run()));
+                        anonymous ? none : body.run()),
+                List.of());
     }
 }

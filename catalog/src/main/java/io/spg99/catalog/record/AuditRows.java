@@ -9,8 +9,10 @@ import io.spg99.catalog.access.KeyScope;
 import io.spg99.catalog.sql.CatalogSql;
 import io.spg99.catalog.sql.ClockRow;
 import io.spg99.catalog.sql.Queries;
-import io.spg99.catalog.sql.SqlConditions;
 import io.spg99.lifecycle.model.ApiJson;
+import io.spg99.lifecycle.view.StateChange;
+import java.nio.charset.StandardCharsets;
+import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -30,11 +32,11 @@ public final class AuditRows {
 
     /** A late write must not give the entry to a newer tenant of the same name, so the tenant's age is checked. */
     private static final String INSERT = """
-            INSERT INTO catalog.audit AS known (write_id, at, count, readers, anonymous, tenant_id, tenant, body)
+            INSERT INTO catalog.audit AS known (write_id, at, count, readers, anonymous, tenant_id, tenant, body, databases)
             SELECT e.write_id, e.at, e.count, e.readers, e.anonymous, coalesce(e.tenant_id, t.id),
-                   coalesce(t.name, e.tenant), e.body
-            FROM (VALUES (?::uuid, ?::timestamptz, ?::bigint, ?::text, ?::boolean, ?::text, ?::text, ?::jsonb))
-                 AS e (write_id, at, count, readers, anonymous, tenant_id, tenant, body)
+                   coalesce(t.name, e.tenant), e.body, nullif(e.databases, '{}')
+            FROM (VALUES (?::uuid, ?::timestamptz, ?::bigint, ?::text, ?::boolean, ?::text, ?::text, ?::jsonb, ?::text[]))
+                 AS e (write_id, at, count, readers, anonymous, tenant_id, tenant, body, databases)
             LEFT JOIN catalog.tenant t
                  ON e.tenant_id IS NULL AND (t.name = e.tenant OR t.id = e.tenant) AND t.created_at <= e.at
             ORDER BY t.name = e.tenant DESC LIMIT 1
@@ -60,23 +62,6 @@ public final class AuditRows {
                 new Names(Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty());
     }
 
-    /**
-     * Selects entries. An empty part selects all.
-     *
-     * @param tenant a name or an id
-     * @param key    a name or an id
-     * @param person a name or a subject
-     */
-    public record Filter(
-            Optional<Instant> since,
-            Optional<Instant> until,
-            Optional<String> tenant,
-            Optional<String> database,
-            Optional<String> key,
-            Optional<String> action,
-            Optional<String> result,
-            Optional<String> person) {}
-
     private final CatalogSql sql;
 
     public AuditRows(CatalogSql sql) {
@@ -101,9 +86,18 @@ public final class AuditRows {
                         connection, NAMES, names, keyId, scopes, tenant, tenant, tenant, database, database, database));
     }
 
+    /** Returns the names of these databases, also of deleted ones that are kept. */
+    public CompletionStage<List<String>> databaseNames(List<String> ids) {
+        return sql.query("SELECT spec ->> 'name' FROM catalog.database WHERE id = ANY (?)", Queries.TEXT, ids);
+    }
+
     /** Adds entries, or raises the count of those that are stored already. Repeating it is harmless. */
     public CompletionStage<Done> write(List<Write> writes) {
-        return sql.change(connection -> batch(
+        return sql.change(connection -> write(connection, writes));
+    }
+
+    private static void write(Connection connection, List<Write> writes) throws SQLException {
+        batch(
                 connection,
                 INSERT,
                 writes,
@@ -115,7 +109,22 @@ public final class AuditRows {
                         write.entry().anonymous(),
                         write.entry().tenantId(),
                         write.entry().tenant(),
-                        ApiJson.write(write.entry().body()))));
+                        ApiJson.write(write.entry().body()),
+                        write.entry().databases()));
+    }
+
+    /** Adds an entry for each of these changes that is the expiry of a database, which no request has asked for. */
+    static void addExpiries(Connection connection, Stream<StateChange> changes) throws SQLException {
+        List<Write> writes = changes.filter(StateChange::isExpiry)
+                .map(change -> new Write(
+                        UUID.nameUUIDFromBytes((change.databaseId() + change.at()).getBytes(StandardCharsets.UTF_8)),
+                        change.at(),
+                        1,
+                        AuditEntry.ofExpiry(change)))
+                .toList();
+        if (!writes.isEmpty()) {
+            write(connection, writes);
+        }
     }
 
     /**
@@ -141,29 +150,12 @@ public final class AuditRows {
     }
 
     /** Returns the entries below the id {@code before} that {@code reader} may see, newest first. */
-    public CompletionStage<List<ObjectNode>> list(ApiKey reader, Filter filter, long before, int limit) {
-        SqlConditions wanted = new SqlConditions().and("id < ?", before);
-        switch (reader.scope()) {
-            case GLOBAL -> {}
-            case ACCOUNT -> wanted.and("readers <> ?", KeyScope.GLOBAL.word());
-            case TENANT ->
-                wanted.and(
-                        "readers = ? AND tenant_id = ?",
-                        KeyScope.TENANT.word(),
-                        reader.tenantId().orElseThrow());
-            case BRANCHES -> throw new IllegalArgumentException("a branch key cannot read the audit log");
-        }
-        wanted.andIfPresent("at >= ?", filter.since())
-                .andIfPresent("at < ?", filter.until())
-                .andIfPresent("(tenant = ? OR tenant_id = ?)", filter.tenant())
-                .andIfPresent("body ->> 'database' = ?", filter.database())
-                .andIfPresent("? IN (body ->> 'key_name', body ->> 'key_id')", filter.key())
-                .andIfPresent("(lower(body ->> 'person') = lower(?) OR body ->> 'subject' = ?)", filter.person())
-                .andIfPresent("lower(body ->> 'action') = lower(?)", filter.action())
-                .andIfPresent("body ->> 'result' = ?", filter.result());
-        String select = "SELECT id, at, tenant, body, count FROM catalog.audit" + wanted.where();
-        return sql.of(reader.requester())
-                .query(select + " ORDER BY id DESC LIMIT " + limit, AuditRows::json, wanted.values());
+    public CompletionStage<List<ObjectNode>> list(ApiKey reader, AuditSearch search, long before, int limit) {
+        return sql.of(reader.requester()).read(connection -> {
+            AuditSearch.Query query = search.query(connection, reader, before, limit);
+            return Queries.queryPlannedEachTime(
+                    connection, query.text(), AuditRows::json, query.values().toArray());
+        });
     }
 
     private static ObjectNode json(ResultSet row) throws SQLException {

@@ -83,6 +83,12 @@ public final class EventRows {
     }
 
     private static void write(Connection connection, List<Entry> batch) throws SQLException {
+        AuditRows.addExpiries(
+                connection,
+                batch.stream()
+                        .map(Entry::body)
+                        .filter(StateChange.class::isInstance)
+                        .map(StateChange.class::cast));
         update(connection, "SELECT pg_advisory_xact_lock(?)", LOCK);
         String insert = "INSERT INTO catalog.event (at, body, tenant_id) VALUES (?, ?::jsonb," + OWNER + ")";
         batch(

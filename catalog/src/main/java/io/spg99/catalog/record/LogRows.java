@@ -7,6 +7,7 @@ import static io.spg99.catalog.sql.Queries.update;
 import io.spg99.base.time.ClusterClock;
 import io.spg99.catalog.access.TextVisibility;
 import io.spg99.catalog.sql.CatalogSql;
+import io.spg99.catalog.sql.SqlConditions;
 import io.spg99.compute.log.LogLine;
 import io.spg99.compute.log.TenantLog;
 import java.sql.Connection;
@@ -23,6 +24,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -50,14 +53,22 @@ public final class LogRows {
             (SELECT id, database_id, at, severity, code, process, CASE process WHEN 0 THEN message ELSE '%s' END AS message
              FROM catalog.log_line) shown""".formatted(TextVisibility.HIDDEN);
 
-    /** @param id rises in the order in which lines of one database were logged */
-    public record Row(long id, LogLine line) {
+    /** The end of the line in which {@code session_signals.h} says who has ended a session. */
+    private static final Pattern LOGIN = Pattern.compile(", using the temporary login ([0-9a-f]+)$");
 
-        /** Returns true if the line contains {@code text}, ignoring case as the catalog does. */
-        public boolean has(String text) {
-            return (line.severity() + " " + line.code() + " " + line.message())
-                    .toLowerCase(Locale.ROOT)
-                    .contains(text.toLowerCase(Locale.ROOT));
+    /** @param id rises in the order in which lines of one database were logged */
+    public record Row(long id, LogLine line) {}
+
+    /** Selects the lines before a time that contain a text, in any case. */
+    public record Search(String text, Optional<Instant> until) {
+
+        /** Decides as the catalog does. */
+        public boolean finds(Row row) {
+            LogLine line = row.line();
+            return until.map(line.at()::isBefore).orElse(true)
+                    && (line.severity() + " " + line.code() + " " + line.message())
+                            .toLowerCase(Locale.ROOT)
+                            .contains(text.toLowerCase(Locale.ROOT));
         }
     }
 
@@ -140,11 +151,23 @@ public final class LogRows {
 
     private void write(Connection connection, List<Waiting> batch) throws SQLException {
         // Lines of a database that was deleted meanwhile are skipped.
-        String insert = "INSERT INTO catalog.log_line (database_id, at, severity, code, process, message)"
-                + " SELECT id, ?, ?, ?, ?, ? FROM catalog.database WHERE id = ? FOR KEY SHARE";
+        String insert = """
+                INSERT INTO catalog.log_line (database_id, at, severity, code, process, message)
+                SELECT id, ?, ?, ?, ?, ? || coalesce((
+                    SELECT ' of ' || coalesce(k.person, 'the API key "' || k.name || '"')
+                    FROM catalog.sql_login l JOIN catalog.api_key k ON k.id = l.key_id
+                    WHERE l.id = ?::text AND l.database_id = d.id), '')
+                FROM catalog.database d WHERE id = ? FOR KEY SHARE""";
         batch(connection, insert, batch, one -> {
             LogLine line = one.line();
-            return List.of(line.at(), line.severity(), line.code(), line.process(), line.message(), one.databaseId());
+            return List.of(
+                    line.at(),
+                    line.severity(),
+                    line.code(),
+                    line.process(),
+                    line.message(),
+                    loginIn(line),
+                    one.databaseId());
         });
         batch.forEach(one -> grown.add(one.databaseId()));
         written += batch.size();
@@ -153,6 +176,14 @@ public final class LogRows {
             grown.clear();
             written = 0;
         }
+    }
+
+    /** A server knows only the ID of a temporary login, and the catalog forgets its holder when it ends. */
+    private static Optional<String> loginIn(LogLine line) {
+        Matcher login = LOGIN.matcher(line.message());
+        return line.code().equals(LogLine.SESSION_ENDED) && login.find()
+                ? Optional.of(login.group(1))
+                : Optional.empty();
     }
 
     private void clean(Connection connection) throws SQLException {
@@ -176,11 +207,14 @@ public final class LogRows {
 
     /** Returns the newest matching lines before number {@code id}, oldest first. */
     public CompletionStage<List<Row>> before(
-            String databaseId, TextVisibility sight, long id, Optional<Instant> since, String text, int limit) {
-        String select = select(sight) + " WHERE database_id = ? AND id < ? AND at >= ?"
-                + " AND strpos(lower(severity || ' ' || code || ' ' || message), lower(?)) > 0 ORDER BY id DESC LIMIT ?";
+            String databaseId, TextVisibility sight, long id, Optional<Instant> since, Search search, int limit) {
+        SqlConditions wanted = new SqlConditions()
+                .and("database_id = ? AND id < ?", databaseId, id)
+                .and("strpos(lower(severity || ' ' || code || ' ' || message), lower(?)) > 0", search.text())
+                .andIfPresent("at >= ?", since)
+                .andIfPresent("at < ?", search.until());
         return sql.ofDatabase(databaseId)
-                .query(select, LogRows::row, databaseId, id, since.orElse(Instant.EPOCH), text, limit)
+                .query(select(sight) + wanted.where() + " ORDER BY id DESC LIMIT ?", LogRows::row, wanted.values(limit))
                 .thenApply(List::reversed);
     }
 

@@ -74,7 +74,8 @@ public final class Migrations {
             "usage-reports.sql",
             "usage-months.sql",
             "changes.sql",
-            "erasures.sql");
+            "erasures.sql",
+            "audit-search.sql");
 
     /** The number of each of the first scripts is also a version of the catalog, by which earlier releases know it. */
     private static final int NUMBERED = 9;

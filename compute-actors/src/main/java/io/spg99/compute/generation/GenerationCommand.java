@@ -3,7 +3,7 @@ package io.spg99.compute.generation;
 import io.spg99.compute.ComputeMessage;
 import io.spg99.compute.limit.WriteLimits;
 import io.spg99.compute.spec.Recovery;
-import io.spg99.compute.statement.RunningStatement;
+import io.spg99.compute.statement.StatementInterrupts;
 import io.spg99.postgres.wal.Lsn;
 import io.spg99.storage.pageserver.ReplayCost;
 import io.spg99.storage.pageserver.SnapshotPlan;
@@ -128,7 +128,7 @@ public sealed interface GenerationCommand extends ComputeMessage {
      * Poll the tenant's statements. Answers, if it serves: {@link GenerationEvent.Executed}, if there is anything new,
      * then {@link GenerationEvent.Running}.
      *
-     * @param cancel ids of {@link RunningStatement}s to cancel
+     * @param cancel the orders for {@link StatementInterrupts}
      */
     record LookAtStatements(List<String> cancel) implements GenerationCommand {
         public LookAtStatements {

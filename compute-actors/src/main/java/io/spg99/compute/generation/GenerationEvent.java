@@ -194,9 +194,10 @@ public sealed interface GenerationEvent extends ComputeMessage {
     /**
      * The statements that the tenant's sessions are running; answers {@link GenerationCommand.LookAtStatements}.
      *
+     * @param total also counts those that are not listed; a node of release 0.6.0 sends 0
      * @param cancelled for each statement that was to be cancelled, whether it was still running
      */
-    record Running(int generation, List<RunningStatement> statements, Map<String, Boolean> cancelled)
+    record Running(int generation, List<RunningStatement> statements, int total, Map<String, Boolean> cancelled)
             implements GenerationEvent {
         public Running {
             statements = List.copyOf(statements);

@@ -86,7 +86,12 @@ final class StatementPoller {
 
     void onPolled(AgentQueries.Statements polled) {
         report(polled.executed());
-        context.owner().tell(new GenerationEvent.Running(spec.generation(), polled.running(), polled.cancelled()));
+        context.owner()
+                .tell(new GenerationEvent.Running(
+                        spec.generation(),
+                        polled.running().first(),
+                        polled.running().total(),
+                        polled.cancelled()));
         if (pollRequested) {
             poll(List.of());
         }

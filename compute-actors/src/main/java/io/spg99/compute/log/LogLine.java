@@ -14,6 +14,9 @@ import java.time.Instant;
  */
 public record LogLine(Instant at, String severity, String code, int process, String message) {
 
+    /** The SQLSTATE of the lines that say who has ended a session. */
+    public static final String SESSION_ENDED = "57P01";
+
     /** The message can end with a statement. */
     private static final int MESSAGE_BYTES = 16_000;
 

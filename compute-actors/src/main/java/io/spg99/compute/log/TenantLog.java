@@ -51,7 +51,7 @@ public final class TenantLog {
 
     /**
      * The errors for ended server connections, and for logins of the Gateway that came too early. Clients notice
-     * neither.
+     * neither. A line of the severity LOG with such a code says who has ended a session.
      */
     private static final Set<String> BEHIND_THE_GATEWAY = Set.of("57P01", "57P03", "28000", "3D000");
 
@@ -156,7 +156,7 @@ public final class TenantLog {
         int process = Integer.parseInt(parts.group(1));
         String statement = Objects.requireNonNullElse(announced.remove(process), "");
         String code = parts.group(3);
-        if (!concerns(parts.group(2), code, parts.group(5))) {
+        if (!concerns(parts.group(2), parts.group(4), code, parts.group(5))) {
             return;
         }
         Instant now = clock.instant();
@@ -173,11 +173,11 @@ public final class TenantLog {
         open = true;
     }
 
-    private static boolean concerns(String process, String code, String message) {
+    private static boolean concerns(String process, String severity, String code, String message) {
         return process.equals("postmaster")
                 ? CRASHED.stream().anyMatch(message::startsWith)
                 : TENANTS.contains(process)
-                        && !BEHIND_THE_GATEWAY.contains(code)
+                        && (severity.equals("LOG") || !BEHIND_THE_GATEWAY.contains(code))
                         && !message.startsWith(PLATFORM)
                         && !PlatformStatements.areMeantBy(message);
     }

@@ -37,6 +37,7 @@ record ServerLibraries(List<String> preloaded, MemoryLimit memory, LimitsLibrary
             OwnerLibrary.NAME,
             "spg99_lz4",
             "spg99_errors",
+            "spg99_interrupt",
             CommitLatency.LIBRARY,
             "spg99_notable",
             CpuFile.NAME,

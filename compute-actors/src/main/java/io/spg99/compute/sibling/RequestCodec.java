@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -38,6 +39,11 @@ final class RequestCodec {
     /** The OIDs of siblings lie above those of this server, and fit into the signed integers of client programs. */
     private static final int FIRST_OID = 1 << 30;
 
+    /** The library adds this option last, so a statement cannot name another login. */
+    private static final String LOGIN_ID = "spg99.login_id";
+
+    private static final Pattern LOGIN_FORM = Pattern.compile("[0-9a-f]{20}");
+
     private static final Message NO_MESSAGE = new Message("", "", "", "");
 
     private RequestCodec() {}
@@ -52,10 +58,11 @@ final class RequestCodec {
         for (int i = 2; i + 1 < fields.length; i += 2) {
             options.put(fields[i], fields[i + 1]);
         }
+        Optional<String> login = Optional.ofNullable(options.remove(LOGIN_ID)).filter(LOGIN_FORM.asMatchPredicate());
         return Stream.of(Kind.values())
                 .filter(kind -> kind != Kind.OPEN && kind.name().equalsIgnoreCase(fields[0]))
                 .findFirst()
-                .map(kind -> new SiblingRequest(id, databaseId, kind, fields[1], options));
+                .map(kind -> new SiblingRequest(id, databaseId, kind, fields[1], options, login));
     }
 
     /** @param databaseId the database that has asked; its server knows all of its columns but one */

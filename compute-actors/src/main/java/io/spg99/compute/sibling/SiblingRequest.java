@@ -13,8 +13,10 @@ import java.util.stream.Collectors;
  * @param caller   the ID of the session's database; for {@link Kind#OPEN}, the tenant's {@code pg_user}
  * @param database the name of the database in question; for {@link Kind#LIST}, the name after which the page begins
  * @param options  those of the statement, by PostgreSQL's names; a value is empty if the option has none
+ * @param loginId  the session's temporary login; it is no option, because release 0.6.0 refuses unknown ones
  */
-public record SiblingRequest(String id, String caller, Kind kind, String database, Map<String, String> options) {
+public record SiblingRequest(
+        String id, String caller, Kind kind, String database, Map<String, String> options, Optional<String> loginId) {
 
     public enum Kind {
         LIST,
@@ -62,6 +64,10 @@ public record SiblingRequest(String id, String caller, Kind kind, String databas
 
     public SiblingRequest {
         options = Map.copyOf(options);
+    }
+
+    public SiblingRequest(String id, String caller, Kind kind, String database, Map<String, String> options) {
+        this(id, caller, kind, database, options, Optional.empty());
     }
 
     /** Returns the roles of the caller's database to which a statement of the kind {@link Kind#RUN} gives rights. */

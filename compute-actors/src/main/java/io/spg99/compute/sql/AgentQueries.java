@@ -4,8 +4,8 @@ import io.spg99.compute.job.CronExtension;
 import io.spg99.compute.role.ServerRoles;
 import io.spg99.compute.slot.SlotSetup;
 import io.spg99.compute.spec.GenerationSpec;
-import io.spg99.compute.statement.RunningStatement;
 import io.spg99.compute.statement.StatementFigures;
+import io.spg99.compute.statement.StatementInterrupts;
 import io.spg99.compute.statement.StatementWatch;
 import io.spg99.snapshot.retention.WalHold;
 import io.spg99.storage.agent.AgentSession;
@@ -46,7 +46,7 @@ public record AgentQueries(Function<GenerationSpec, Path> pgdata, boolean counts
      * @param cancelled for each id that was to be cancelled, whether it was
      */
     public record Statements(
-            List<StatementFigures> executed, List<RunningStatement> running, Map<String, Boolean> cancelled) {}
+            List<StatementFigures> executed, StatementWatch.Running running, Map<String, Boolean> cancelled) {}
 
     /**
      * @param subscribed whether a subscription is enabled
@@ -137,15 +137,15 @@ public record AgentQueries(Function<GenerationSpec, Path> pgdata, boolean counts
         }
     }
 
-    /** Cancels the statements with the given ids, then reads which statements run and which were executed. */
+    /** Runs the orders of {@link StatementInterrupts}, then reads which statements run and which were executed. */
     public Statements pollStatements(StatementWatch watch, KeptSession agent, List<String> cancel)
             throws IOException, SQLException {
         return agent.call(STATEMENTS_TIMEOUT, connection -> {
             Map<String, Boolean> cancelled = new HashMap<>();
             for (String id : cancel) {
-                cancelled.put(id, watch.cancel(connection, id));
+                cancelled.put(id, StatementInterrupts.run(connection, id));
             }
-            List<RunningStatement> running = watch.running(connection);
+            StatementWatch.Running running = watch.running(connection);
             return new Statements(countsStatements ? watch.executed(connection) : List.of(), running, cancelled);
         });
     }

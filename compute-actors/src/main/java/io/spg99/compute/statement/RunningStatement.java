@@ -19,6 +19,8 @@ import java.util.Optional;
  * @param text of the statement, without secrets
  * @param blockedBy the processes that hold the lock that it waits for, or wait for it earlier; 0 stands for a prepared
  *     transaction
+ * @param waitingBehind how many sessions wait for it, directly or through others
+ * @param root the process that it waits for in the end, and that waits for no lock itself
  */
 public record RunningStatement(
         String id,
@@ -30,7 +32,9 @@ public record RunningStatement(
         Optional<Instant> transactionStartedAt,
         Optional<String> waitsFor,
         String text,
-        List<Integer> blockedBy) {
+        List<Integer> blockedBy,
+        int waitingBehind,
+        Optional<Integer> root) {
 
     /** In a lock's queue, each session is blocked by all earlier ones. */
     private static final int MOST_BLOCKERS = 100;

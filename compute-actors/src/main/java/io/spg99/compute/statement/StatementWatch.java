@@ -8,7 +8,9 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Timestamp;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -31,35 +33,25 @@ public final class StatementWatch {
      */
     private static final int TEXT_FILE_LIMIT_BYTES = 64 << 20;
 
-    /** The most sessions that are shown. Those that begin a chain of waits come first, and then the oldest transactions. */
+    /** The most sessions that are shown. */
     private static final int RUNNING_LIMIT = 50;
 
-    /** It changes when a statement ends, so a late request to cancel that statement does not end its session. */
-    private static final String ID = "pid || '.' || (extract(epoch FROM coalesce("
-            + "CASE WHEN state = 'active' THEN query_start ELSE state_change END, backend_start)) * 1000000)::bigint";
+    /** The bootstrap superuser, who is the agent, has id 10. */
+    static final String OF_TENANT = "backend_type = 'client backend' AND usesysid <> 10";
 
     /**
      * The tenant's sessions that are not idle, or that block another one, as an idle session can with an advisory lock.
-     * The bootstrap superuser, who is the agent, has id 10. pg_blocking_pids briefly locks all of PostgreSQL's lock
-     * tables, so it is called only for sessions that wait.
+     * pg_blocking_pids briefly locks all of PostgreSQL's lock tables, so it is called only for sessions that wait.
      */
     private static final String AT_WORK = """
             WITH session AS MATERIALIZED (
                 SELECT *, CASE WHEN wait_event_type = 'Lock'
                     THEN ARRAY(SELECT DISTINCT unnest(pg_blocking_pids(pid)) ORDER BY 1) ELSE '{}' END AS blocked_by
-                FROM pg_stat_activity WHERE backend_type = 'client backend' AND datname = ? AND usesysid <> 10),
-            judged AS (SELECT *, pid IN (SELECT unnest(blocked_by) FROM session) AS blocks FROM session),
-            at_work AS MATERIALIZED (SELECT * FROM judged WHERE state <> 'idle' OR blocks)
-            """;
-
-    private static final String RUNNING = AT_WORK + "SELECT " + ID + ", pid, usename, application_name, state,"
-            + " coalesce(query_start, backend_start), xact_start, wait_event_type || ': ' || wait_event, query, blocked_by"
-            + " FROM at_work ORDER BY blocks AND blocked_by = '{}' DESC, xact_start NULLS LAST LIMIT " + RUNNING_LIMIT;
-
-    /** An idle session has no statement to cancel. Only its end releases its locks. */
-    private static final String CANCEL = AT_WORK
-            + "SELECT CASE WHEN state = 'active' THEN pg_cancel_backend(pid) ELSE pg_terminate_backend(pid) END"
-            + " FROM at_work WHERE " + ID + " = ?";
+                FROM pg_stat_activity WHERE %s AND datname = ?)
+            SELECT %s, pid, usename, application_name, state, coalesce(query_start, backend_start), xact_start,
+                wait_event_type || ': ' || wait_event, query, blocked_by
+            FROM session WHERE state <> 'idle' OR pid IN (SELECT unnest(blocked_by) FROM session)
+            ORDER BY xact_start NULLS LAST""".formatted(OF_TENANT, StatementInterrupts.ID);
 
     /** The view is in the agent's own database, and has the statements of all databases. */
     private static final String VIEW = "public.pg_stat_statements";
@@ -71,6 +63,9 @@ public final class StatementWatch {
             FROM %s(showtext => coalesce((pg_stat_file('pg_stat_tmp/pgss_query_texts.stat', true)).size, 0) <= %d)
             WHERE dbid = (SELECT oid FROM pg_database WHERE datname = ?) AND userid <> 10 AND queryid IS NOT NULL
             GROUP BY queryid""".formatted(READ_LIMIT, VIEW, TEXT_FILE_LIMIT_BYTES);
+
+    /** @param total also counts the sessions beyond the limit */
+    public record Running(List<RunningStatement> first, int total) {}
 
     private final String database;
 
@@ -84,39 +79,56 @@ public final class StatementWatch {
         this.database = database;
     }
 
-    /** Returns the tenant's sessions that are not idle, or that block another one. */
-    public List<RunningStatement> running(Connection connection) throws SQLException {
-        List<RunningStatement> running = new ArrayList<>();
-        try (PreparedStatement select = connection.prepareStatement(RUNNING)) {
+    /**
+     * Returns the tenant's sessions that are not idle, or that block another one. The roots of pile-ups come first, then
+     * those that hold up the most, and then the oldest transactions.
+     */
+    public Running running(Connection connection) throws SQLException {
+        try (PreparedStatement select =
+                connection.prepareStatement(AT_WORK, ResultSet.TYPE_SCROLL_INSENSITIVE, ResultSet.CONCUR_READ_ONLY)) {
             select.setString(1, database);
             try (ResultSet row = select.executeQuery()) {
+                Map<Integer, List<Integer>> blockedBy = new LinkedHashMap<>();
                 while (row.next()) {
-                    running.add(new RunningStatement(
-                            row.getString(1),
-                            row.getInt(2),
-                            ShownText.harmless(row.getString(3)),
-                            ShownText.harmless(row.getString(4)),
-                            row.getString(5),
-                            row.getTimestamp(6).toInstant(),
-                            Optional.ofNullable(row.getTimestamp(7)).map(Timestamp::toInstant),
-                            Optional.ofNullable(row.getString(8)),
-                            shown(row.getString(9)),
-                            List.of((Integer[]) row.getArray(10).getArray())));
+                    blockedBy.put(row.getInt(2), blockers(row));
                 }
+                LockWaits waits = new LockWaits(blockedBy);
+                List<Integer> processes = List.copyOf(blockedBy.keySet());
+                List<Integer> first = processes.stream()
+                        .sorted(Comparator.comparing(waits::isRoot)
+                                .thenComparingInt(waits::countBehind)
+                                .reversed())
+                        .limit(RUNNING_LIMIT)
+                        .toList();
+                List<RunningStatement> shown = new ArrayList<>();
+                for (int process : first) {
+                    row.absolute(processes.indexOf(process) + 1);
+                    shown.add(statement(row, waits));
+                }
+                return new Running(shown, processes.size());
             }
         }
-        return running;
     }
 
-    /** Returns true if the statement was running. */
-    public boolean cancel(Connection connection, String id) throws SQLException {
-        try (PreparedStatement cancel = connection.prepareStatement(CANCEL)) {
-            cancel.setString(1, database);
-            cancel.setString(2, id);
-            try (ResultSet row = cancel.executeQuery()) {
-                return row.next();
-            }
-        }
+    private static List<Integer> blockers(ResultSet row) throws SQLException {
+        return List.of((Integer[]) row.getArray(10).getArray());
+    }
+
+    private static RunningStatement statement(ResultSet row, LockWaits waits) throws SQLException {
+        int process = row.getInt(2);
+        return new RunningStatement(
+                row.getString(1),
+                process,
+                ShownText.harmless(row.getString(3)),
+                ShownText.harmless(row.getString(4)),
+                row.getString(5),
+                row.getTimestamp(6).toInstant(),
+                Optional.ofNullable(row.getTimestamp(7)).map(Timestamp::toInstant),
+                Optional.ofNullable(row.getString(8)),
+                shown(row.getString(9)),
+                blockers(row),
+                waits.countBehind(process),
+                waits.rootOf(process));
     }
 
     /**

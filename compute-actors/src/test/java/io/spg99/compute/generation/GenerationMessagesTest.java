@@ -255,7 +255,10 @@ public class GenerationMessagesTest {
                                 Optional.of(Instant.ofEpochMilli(1)),
                                 Optional.empty(),
                                 "SELECT 1",
-                                List.of(0, 11))),
+                                List.of(0, 11),
+                                2,
+                                Optional.of(11))),
+                        60,
                         Map.of("12.34", true)),
                 new GenerationEvent.Ended(
                         4,

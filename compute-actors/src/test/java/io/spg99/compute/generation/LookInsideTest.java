@@ -11,7 +11,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.spg99.compute.log.LogLine;
 import io.spg99.compute.statement.RunningStatement;
 import io.spg99.compute.statement.StatementFigures;
+import io.spg99.compute.statement.StatementInterrupts;
 import io.spg99.postgres.PostgresMajor;
+import io.spg99.storage.agent.AgentSession;
 import io.spg99.storage.safekeeper.WriterAddress;
 import io.spg99.testrules.AlsoOnPostgres18;
 import io.spg99.testrules.Slow;
@@ -279,6 +281,41 @@ class LookInsideTest {
             assertEquals("got it", locked.get());
         }
         assertTrue(generation.stop().orderly());
+    }
+
+    @Test
+    void givenAnOrderThatComesLate_whenTheBackendHasAnotherTransaction_thenItIsIgnored() throws Exception {
+        TestDatabase.Run generation = database.start(2);
+        WriterAddress writer = generation.configured().writer();
+        try (Connection client = database.connect(writer);
+                Connection agent = AgentSession.open(writer.socket().orElseThrow(), AgentSession.WORK_LIMIT)) {
+            client.setAutoCommit(false);
+            String first = idAfterAStatement(generation, client);
+            client.commit();
+            String second = idAfterAStatement(generation, client);
+
+            // The agent has found the first transaction, and its signal arrives only now.
+            String late = "SELECT set_config('spg99.interrupt', '%s 1', true)".formatted(first.replace('.', ' '));
+            run(agent, late);
+            assertFalse(StatementInterrupts.run(agent, StatementInterrupts.toEnd(first)));
+            run(client, "SELECT pg_sleep(0.05)");
+
+            assertFalse(StatementInterrupts.run(agent, second));
+            assertTrue(StatementInterrupts.run(agent, StatementInterrupts.toEnd(second)));
+            assertThrows(SQLException.class, () -> run(client, "SELECT 1"));
+            try (Connection other = database.connect(writer)) {
+                assertEquals(
+                        "42501",
+                        assertThrows(SQLException.class, () -> run(other, late)).getSQLState());
+            }
+        }
+        assertTrue(generation.stop().orderly());
+    }
+
+    private static String idAfterAStatement(TestDatabase.Run generation, Connection client) throws SQLException {
+        run(client, "SELECT 1");
+        generation.actor.tell(new GenerationCommand.LookAtStatements(List.of()));
+        return look(generation).statements().getFirst().id();
     }
 
     private static GenerationEvent.Running look(TestDatabase.Run generation) {

@@ -308,7 +308,10 @@
  * @property {string} started_at
  * @property {number} process
  * @property {string | null} waits_for
- * @property {number[]} [blocked_by]
+ * @property {string | null} transaction_started_at
+ * @property {number[]} blocked_by
+ * @property {number | null} root_blocker
+ * @property {number} waiting_behind
  * @property {string} query
  */
 
@@ -324,7 +327,7 @@
  * @property {string} query
  */
 
-/** @typedef {{awake: boolean, running: RunningQuery[], since?: string | null, until?: string | null, items: QueryStatistics[]}} Queries */
+/** @typedef {{awake: boolean, running: RunningQuery[], running_total: number, since?: string | null, until?: string | null, items: QueryStatistics[]}} Queries */
 
 /**
  * @typedef {object} AwakeCause

@@ -3,9 +3,10 @@
 import { html, nothing } from 'lit-html';
 import { get } from '../api/api.js';
 import { platform } from '../api/rights.js';
+import { periodOf, periodView } from '../monitoring/period.js';
 import { count, moment } from '../ui/format.js';
-import { emptyView, failedView, listView, loadingView, update } from '../ui/ui.js';
-import { hasText, t } from '../ui/words.js';
+import { byKey, emptyView, failedView, listView, loadingView, update } from '../ui/ui.js';
+import { hasText, t, WORDS } from '../ui/words.js';
 import './words-audit.js';
 import '../settings/words-settings.js';
 
@@ -90,11 +91,13 @@ export class AuditPage {
   applyFilter(event) {
     event.preventDefault();
     const form = new FormData(/** @type {HTMLFormElement} */ (event.currentTarget));
-    const object = String(form.get('object'));
+    const object = String(form.get('object')).replace(/\s*\/\s*/, '/');
     this.filter = new URLSearchParams({
-      [object.includes('/') ? 'database' : 'tenant']: object.replaceAll(' ', ''),
+      [object.includes('/') ? 'database' : 'name']: object,
       key: String(form.get('key')),
+      action: String(form.get('action')),
       result: String(form.get('result')),
+      ...periodOf(form),
     });
     if (form.get('person')) {
       this.filter.set('person', String(form.get('person')).trim());
@@ -111,10 +114,12 @@ export class AuditPage {
             html`<input name=${name} placeholder=${t(`audit_filter_${name}`)} aria-label=${t(`audit_filter_${name}`)} autocomplete="off" spellcheck="false" />`,
         )}
         ${platform.hasSignIns || this.person ? this.personView() : nothing}
+        ${actionView()}
         <select name="result" aria-label=${t('audit_result')}>
           <option value="">${t('audit_all_results')}</option>
           ${['ok', 'refused', 'failed'].map((result) => html`<option value=${result}>${t(`audit_${result}`)}</option>`)}
         </select>
+        ${periodView()}
         <button class="quiet" type="submit">${t('search')}</button>
       </form>
       ${this.entriesView()}`;
@@ -140,6 +145,26 @@ export class AuditPage {
   }
 }
 
+/** The name of an action has two words or more, as no other text of this page has. */
+function actionView() {
+  const words = Object.keys(WORDS.en).filter((word) => /^audit_[a-z]+[A-Z]/.test(word));
+  return html`<select name="action" aria-label=${t('audit_action')}>
+    <option value="">${t('audit_all_actions')}</option>
+    ${byKey(
+      words.toSorted((one, other) => t(one).localeCompare(t(other))),
+      (word) => word,
+      (word) => html`<option value=${word.slice('audit_'.length)}>${t(word)}</option>`,
+    )}
+  </select>`;
+}
+
+/** Two keys can have one name, so a key is shown with its ID. @param {Entry} entry */
+function callerView({ person, key_name: name, key_id: id, run, client }) {
+  const below = person ? `${name ?? ''} ${run ?? ''}` : id !== 'sql' && id;
+  return html`<span class="text" title=${id ?? nothing}>${person ?? name ?? (client === 'platform' ? 'SPG99' : t('audit_no_key'))}</span>
+    ${below ? html`<small class="key">${below}</small>` : nothing}`;
+}
+
 /** @param {Entry} entry */
 function cells(entry) {
   const object = [entry.tenant, entry.database, entry.target].filter(Boolean).join(' / ');
@@ -147,8 +172,7 @@ function cells(entry) {
   return [
     html`<span title=${entry.action}>${hasText(`audit_${entry.action}`) ? t(`audit_${entry.action}`) : entry.action}</span>${details(entry).map((line) => html`<small>${line}</small>`)}`,
     object ? html`<span class="text">${object}</span>` : '',
-    html`<span class="text" title=${entry.key_id ?? nothing}>${entry.person ?? entry.key_name ?? t('audit_no_key')}</span>
-      ${entry.person ? html`<small>${entry.key_name} ${entry.run}</small>` : nothing}`,
+    callerView(entry),
     html`${t(`via_${entry.client}`)}<small>${address}</small>`,
     html`<span class=${entry.result}>${t(`audit_${entry.result}`)}</span><small>${entry.error}</small>
       ${entry.count > 1 ? html`<small>${t('audit_times', { count: count(entry.count) })}</small>` : nothing}`,

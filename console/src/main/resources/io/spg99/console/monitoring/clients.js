@@ -18,6 +18,8 @@ import './words-clients.js';
  * @property {string} id
  * @property {string} role
  * @property {string | null} [person]
+ * @property {string | null} [login_id]
+ * @property {number | null} [process] of the server connection that it uses now
  * @property {string} address
  * @property {string} application_name
  * @property {boolean} [platform]
@@ -32,7 +34,7 @@ const REFRESH_MS = 5000;
 
 const LIMIT = 100;
 
-const HEADINGS = ['client_application', 'client_role', 'client_address', 'state', 'client_connected', 'client_last_request', 'actions'];
+const HEADINGS = ['client_application', 'client_role', 'client_process', 'client_address', 'state', 'client_connected', 'client_last_request', 'actions'];
 
 /** @param {string} time */
 function timeView(time) {
@@ -42,6 +44,12 @@ function timeView(time) {
 /** The platform's sessions use the tenant's login and the caller's address, which would suggest a client of the user. @param {Partial<Client>} client */
 function originView({ role, person, address, application_name, platform }) {
   return platform ? html`<b>${application_name}</b>` : html`<b>${application_name || t('client_unnamed')}</b> · <code>${person ?? role}</code> · ${address}`;
+}
+
+/** A temporary login has the name under which the list of logins shows it. @param {Client} client */
+function loginView({ role, person, login_id: login }) {
+  const details = [person && role, login && `spg99_${login}`].filter(Boolean);
+  return html`${person ?? role} ${details.map((detail) => html`<small class="line">${detail}</small>`)}`;
 }
 
 /** @param {AwakeCause} cause */
@@ -146,7 +154,8 @@ export class ClientsPage {
     const tags = mode ? [t(mode), ...client.pinned] : client.pinned;
     return [
       client.application_name || html`<span class="hint">${t('client_unnamed')}</span>`,
-      client.person ? html`${client.person} <small class="line">${client.role}</small>` : client.role,
+      loginView(client),
+      client.process ?? '',
       client.address,
       html`${t(`client_${client.state}`)} ${tags.map((tag) => html`<span class="tag">${tag}</span> `)}`,
       timeView(client.connected_at),

@@ -6,6 +6,7 @@ import { moment } from '../ui/format.js';
 import * as live from '../api/live.js';
 import { emptyView, failedView, loadingView, update } from '../ui/ui.js';
 import { t } from '../ui/words.js';
+import { periodOf, periodView } from './period.js';
 import './words-monitoring.js';
 
 /** @typedef {import('../api/types.js').LogLine} LogLine */
@@ -26,7 +27,8 @@ export class LogsPage {
   constructor(tenant, name) {
     this.path = `${pathOf({ tenant, name })}/logs`;
     this.name = name;
-    this.text = '';
+    /** The text and the period, as parameters of the API. @type {Record<string, string>} */
+    this.filter = {};
     /** Newest first. @type {LogLine[] | undefined} */
     this.lines = undefined;
     /** @type {unknown} */
@@ -46,11 +48,15 @@ export class LogsPage {
 
   listen() {
     this.source?.close();
-    this.source = new EventSource(`${this.path}?${this.query({ follow: 'true' })}`);
+    const { search = '', since = '', until = '' } = this.filter;
+    // With a period, the stream would repeat all its lines.
+    this.source = new EventSource(`${this.path}?${new URLSearchParams({ follow: 'true', search })}`);
     // Told each time that it is connected: what came meanwhile is asked for.
     this.source.onopen = () => this.load();
     this.source.onmessage = (message) => {
-      this.add([JSON.parse(message.data)]);
+      const line = JSON.parse(message.data);
+      const time = Date.parse(line.at);
+      this.add(time < Date.parse(since) || time >= Date.parse(until) ? [] : [line]);
       update();
     };
     this.source.onerror = () => {
@@ -73,7 +79,7 @@ export class LogsPage {
 
   /** @param {Record<string, string>} parameters */
   query(parameters) {
-    return new URLSearchParams(this.text ? { ...parameters, search: this.text } : parameters);
+    return new URLSearchParams({ ...parameters, ...this.filter });
   }
 
   /** @param {LogLine[]} found */
@@ -85,11 +91,11 @@ export class LogsPage {
 
   /** @param {number} [before] id of the oldest line that is shown */
   async load(before) {
-    const text = this.text;
+    const filter = this.filter;
     try {
       const query = this.query({ limit: String(AT_ONCE), ...(before ? { before: String(before) } : {}) });
       const { items } = await get(`${this.path}?${query}`);
-      if (text !== this.text || !this.source) {
+      if (filter !== this.filter || !this.source) {
         return; // somebody looks for something else by now
       }
       this.add(items);
@@ -103,12 +109,15 @@ export class LogsPage {
     update();
   }
 
-  /** @param {string} text */
-  find(text) {
+  /** @param {Event} event of the form */
+  find(event) {
+    event.preventDefault();
+    const form = new FormData(/** @type {HTMLFormElement} */ (event.currentTarget));
+    const search = String(form.get('search')).trim();
     clearTimeout(this.soon);
     this.soon = setTimeout(() => {
       this.close();
-      this.text = text.trim();
+      this.filter = { ...(search && { search }), ...periodOf(form) };
       this.lines = undefined;
       this.more = false;
       this.open();
@@ -117,17 +126,19 @@ export class LogsPage {
   }
 
   view() {
+    const find = (/** @type {Event} */ event) => this.find(event);
     return html`<section class="logs">
-      <div class="filters">
+      <form class="filters" @input=${find} @submit=${find}>
         <label class="search"
           ><input
             type="search"
+            name="search"
             placeholder=${t('search_logs')}
-            aria-label=${t('search_logs')}
-            @input=${(/** @type {InputEvent} */ event) => this.find(/** @type {HTMLInputElement} */ (event.target).value)} /><kbd>/</kbd></label
+            aria-label=${t('search_logs')} /><kbd>/</kbd></label
         >
+        ${periodView()}
         <a href="${this.path}?${this.query({ format: 'text' })}" download>${t('download')}</a>
-      </div>
+      </form>
       ${this.linesView()}
     </section>`;
   }
@@ -137,7 +148,7 @@ export class LogsPage {
       return this.problem ? failedView(this.problem, () => this.load()) : loadingView();
     }
     if (this.lines.length === 0) {
-      return this.text
+      return Object.keys(this.filter).length > 0
         ? emptyView(t('no_match'), '')
         : emptyView(t('no_logs'), html`${t('no_logs_hint')}<br /><code>ALTER DATABASE "${this.name}" SET log_min_duration_statement = '200ms'</code>`);
     }
@@ -153,6 +164,6 @@ function lineView(line) {
   return html`<li class=${line.severity.toLowerCase()}>
     <time datetime=${line.at}>${moment(line.at)}</time>
     <b>${line.severity}</b>
-    <span>${line.message} ${line.code ? html`<small class="tag">${line.code}</small>` : nothing}</span>
+    <span>${line.message} ${line.code ? html`<small class="tag">${line.code}</small>` : nothing} ${line.process ? html`<small>${t('process', line)}</small>` : nothing}</span>
   </li>`;
 }

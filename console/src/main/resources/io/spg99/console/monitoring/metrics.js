@@ -36,6 +36,9 @@ const share = (hits, misses) => (step) => {
   return all > 0 ? Number(step[hits] ?? 0) / all : null;
 };
 
+/** The Gateways count the transactions, and PostgreSQL the rollbacks, which include those of jobs and arrive later. @type {Read} */
+const allTransactions = (step, seconds) => Math.max(Number(step.transactions ?? 0), Number(step.rollbacks ?? 0)) / seconds;
+
 /** @type {Read} */
 const blockWait = (step) =>
   step.read_through_misses ? Number(step.read_through_wait_seconds) / step.read_through_misses : null;
@@ -79,7 +82,7 @@ const CHARTS = [
     name: 'm_transactions',
     format: plain,
     lines: [
-      { name: 'm_ended', colour: 'accent', read: perSecond('transactions') },
+      { name: 'm_ended', colour: 'accent', read: allTransactions },
       { name: 'm_rollbacks', colour: 'bad', read: perSecond('rollbacks') },
     ],
   },

@@ -26,13 +26,15 @@ const HAS_PLAN = /^(?:[\s(]|--.*\n|\/\*(?:[^*]|\*(?!\/))*\*\/)*(select|insert|up
 /** Columns of the statistics, all of them numbers. @type {('total_ms' | 'mean_ms' | 'max_ms' | 'calls' | 'rows' | 'blocks_read')[]} */
 const COLUMNS = ['total_ms', 'mean_ms', 'max_ms', 'calls', 'rows', 'blocks_read'];
 
-/** Says which sessions this one waits for, and which wait for it. @param {RunningQuery} query @param {RunningQuery[]} running */
-function blockingView({ process, blocked_by: blockers = [] }, running) {
-  const blocked = running.filter((other) => other.blocked_by?.includes(process)).map((other) => other.process);
-  /** @param {string} word @param {number[]} processes */
-  const sentence = (word, processes) =>
-    processes.length > 0 ? t(word, { names: processes.map((one) => (one ? t('process', { process: one }) : t('prepared_transaction'))).join(', ') }) : '';
-  return blockers.length + blocked.length > 0 ? html`<p class="problem">${sentence('blocked_by', blockers)} ${sentence('blocks', blocked)}</p>` : nothing;
+/** Says what holds this session up, and how many wait behind it. @param {RunningQuery} query */
+function blockingView({ root_blocker: root, waiting_behind: waiting, blocked_by: blockers }) {
+  const behind = waiting > 0 ? t('waiting_behind', { count: count(waiting) }) : '';
+  if (blockers.length === 0) {
+    return behind ? html`<p class="problem"><b>${t('root_blocker')}</b> ${behind}</p>` : nothing;
+  }
+  // A deadlock has no root.
+  const process = root ?? blockers[0];
+  return html`<p class="hint">${t('waits_behind', { name: process ? t('process', { process }) : t('prepared_transaction') })} ${behind}</p>`;
 }
 
 export class QueriesPage {
@@ -93,27 +95,28 @@ export class QueriesPage {
     this.load();
   }
 
-  /** @param {RunningQuery} query */
-  async cancel(query) {
-    await post(`${this.path}/${encodeURIComponent(query.id)}/cancel`);
-    say(t(query.state === 'active' ? 'query_cancelled' : 'session_ending'));
+  /** @param {RunningQuery} query @param {'cancel' | 'end'} action */
+  async interrupt(query, action) {
+    await post(`${this.path}/${encodeURIComponent(query.id)}/${action}`);
+    say(t(action === 'cancel' ? 'query_cancelled' : 'session_ending'));
     await this.load();
   }
 
   /** A session without a running statement can only be ended. @param {RunningQuery} query */
-  cancelButton(query) {
-    if (query.state === 'active') {
-      return html`<button class="quiet small bad" @click=${() => attempt(() => this.cancel(query))}>${t('cancel_query')}</button>`;
-    }
+  buttonsView(query) {
     const askToEnd = () =>
       ask({
         title: t('end_session_title', query),
         action: t('end_session'),
         dangerous: true,
         view: () => html`<p><b>${query.application}</b> <code>${query.user}</code></p><p>${t('end_session_hint')}</p>`,
-        work: () => this.cancel(query),
+        work: () => this.interrupt(query, 'end'),
       });
-    return html`<button class="quiet small bad" @click=${askToEnd}>${t('end_session')}</button>`;
+    const cancel = () => attempt(() => this.interrupt(query, 'cancel'));
+    return html`<div class="actions">
+      ${query.state === 'active' ? html`<button class="quiet small bad" @click=${cancel}>${t('cancel_query')}</button>` : nothing}
+      <button class="quiet small bad" @click=${askToEnd}>${t('end_session')}</button>
+    </div>`;
   }
 
   /** @param {string} text of a statement */
@@ -144,17 +147,19 @@ export class QueriesPage {
   }
 
   /** @param {Queries} queries */
-  runningView({ awake, running }) {
+  runningView({ awake, running, running_total: total }) {
     if (isLost()) {
       return html`<section class="card running"><h2>${t('running_now')}</h2><p class="hint">${t('s_unknown')}</p></section>`;
     }
     return html`<section class="card running">
       <h2>${t('running_now')}</h2>
       ${running.length === 0 ? html`<p class="hint">${t(awake ? 'nothing_runs' : 'nothing_runs_asleep')}</p>` : nothing}
+      ${running.length < total ? html`<p class="hint">${t('running_shown', { shown: count(running.length), total: count(total) })}</p>` : nothing}
       <ol class="statements">
         ${byKey(
           running,
-          ({ id }) => id,
+          // The ID changes with each statement, which would take the focus from a button.
+          (query) => `${query.process} ${query.transaction_started_at}`,
           (query) => html`<li>
             <code tabindex="0">${query.query}</code>
             <small>
@@ -162,8 +167,8 @@ export class QueriesPage {
               <span>${t('process', query)}</span> <span>${query.user}</span> <span class=${query.platform ? 'tag' : ''}>${query.application}</span> <span class="tag">${query.state}</span>
               ${query.waits_for ? html`<span class="tag">${query.waits_for}</span>` : nothing}
             </small>
-            ${blockingView(query, running)}
-            ${may('can_scale') ? this.cancelButton(query) : nothing}
+            ${blockingView(query)}
+            ${may('can_scale') ? this.buttonsView(query) : nothing}
           </li>`,
         )}
       </ol>

@@ -6,7 +6,8 @@ const CLIENT_WORDS = {
   en: {
     client_application: 'Application',
     client_unnamed: 'no application_name',
-    client_role: 'Role',
+    client_role: 'Role and login',
+    client_process: 'Process',
     client_address: 'Address',
     client_connected: 'Connected',
     client_last_request: 'Last request',
@@ -57,7 +58,8 @@ const CLIENT_WORDS = {
   ru: {
     client_application: 'Приложение',
     client_unnamed: 'без application_name',
-    client_role: 'Роль',
+    client_role: 'Роль и логин',
+    client_process: 'Процесс',
     client_address: 'Адрес',
     client_connected: 'Подключён',
     client_last_request: 'Последний запрос',

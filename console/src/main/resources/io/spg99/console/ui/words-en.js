@@ -282,6 +282,7 @@ export default {
   o_createLogin: 'created a temporary login for',
   o_revokeLogin: 'revoked a temporary login of',
   o_endClient: 'ended a session in',
+  o_endQuery: 'ended a session in',
   o_requireScript: 'set the required script of',
   o_removeRequiredScript: 'removed the required script of',
   o_resetDatabase: 'reset',

@@ -282,6 +282,7 @@ export default {
   o_createLogin: '— создан временный логин для',
   o_revokeLogin: '— отозван временный логин в',
   o_endClient: '— завершён сеанс в',
+  o_endQuery: '— завершён сеанс в',
   o_requireScript: '— задан обязательный скрипт',
   o_removeRequiredScript: '— убран обязательный скрипт',
   o_resetDatabase: '— сброшена база',

@@ -3,6 +3,7 @@ package io.spg99.control.audit;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.spg99.catalog.record.AuditEntry;
 import io.spg99.catalog.record.AuditRows;
+import io.spg99.catalog.record.AuditSearch;
 import io.spg99.control.http.ApiError;
 import io.spg99.control.http.ApiRequest;
 import io.spg99.control.http.Responses;
@@ -21,7 +22,18 @@ public record AuditRoutes(AuditRows rows) {
 
     public List<Route> routes() {
         return List.of(Route.get("/v2/audit", this::list)
-                .query("since", "until", "tenant", "database", "key", "person", "action", "result", "before", "limit"));
+                .query(
+                        "since",
+                        "until",
+                        "tenant",
+                        "database",
+                        "name",
+                        "key",
+                        "person",
+                        "action",
+                        "result",
+                        "before",
+                        "limit"));
     }
 
     private CompletionStage<HttpResponse> list(ApiRequest request) {
@@ -40,7 +52,7 @@ public record AuditRoutes(AuditRows rows) {
         });
     }
 
-    private static AuditRows.Filter filter(ApiRequest request) {
+    private static AuditSearch filter(ApiRequest request) {
         Optional<String> result = text(request, "result");
         if (!result.map(RESULTS::contains).orElse(true)) {
             throw ApiError.parameter("result", "must be one of " + String.join(", ", RESULTS));
@@ -53,11 +65,12 @@ public record AuditRoutes(AuditRows rows) {
         if (tenant.isPresent() && itsTenant.isPresent() && !tenant.equals(itsTenant)) {
             throw ApiError.parameter("database", "names another tenant than \"tenant\"");
         }
-        return new AuditRows.Filter(
+        return new AuditSearch(
                 request.time("since"),
                 request.time("until"),
                 tenant.or(() -> itsTenant),
                 database.map(text -> text.substring(text.indexOf('/') + 1)),
+                text(request, "name"),
                 text(request, "key"),
                 text(request, "action"),
                 result,

@@ -78,6 +78,8 @@ public final class AuditedRequest implements AuditTrail {
     private volatile boolean replayed;
     private volatile List<Operation.Change> changes = List.of();
     private volatile Optional<String> renamedId = Optional.empty();
+    private volatile List<Field> description = List.of();
+    private volatile List<String> deleted = List.of();
 
     AuditedRequest(AuditRows rows, Route route, HttpRequest http) {
         this.rows = rows;
@@ -150,6 +152,16 @@ public final class AuditedRequest implements AuditTrail {
     @Override
     public void concerns(String tenantId, String tenant, Optional<String> database) {
         names = new Names(Optional.of(tenantId), Optional.of(tenant), database, Optional.empty());
+    }
+
+    @Override
+    public CompletionStage<?> deletes(List<String> databaseIds) {
+        return rows.databaseNames(databaseIds).exceptionally(_ -> List.of()).thenAccept(found -> deleted = found);
+    }
+
+    /** Notes what the request has hit, if its path says little about that. */
+    static void describe(HttpRequest request, List<Field> object) {
+        request.getAttribute(KEY).ifPresent(audited -> audited.description = object);
     }
 
     /** Notes changed settings. The addresses change first, but are listed last. */
@@ -241,7 +253,8 @@ public final class AuditedRequest implements AuditTrail {
                                 Optional.empty(),
                                 Optional.empty(),
                                 Optional.empty())
-                        .by(person));
+                        .by(person),
+                deleted);
     }
 
     /** A tenant must not learn about another tenant's keys, nor whether a tenant that its key has named exists. */
@@ -292,6 +305,7 @@ public final class AuditedRequest implements AuditTrail {
     private List<Field> fields(boolean accepted) {
         List<Field> fields = new ArrayList<>(AuditFields.of(body.tree(), accepted));
         fields.addAll(AuditFields.of(ApiJson.MAPPER.valueToTree(new TreeMap<>(query)), accepted));
+        fields.addAll(description);
         if (!commands.isEmpty()) {
             fields.add(new Field("commands", Optional.of(String.join(", ", commands))));
         }

@@ -2,6 +2,7 @@ package io.spg99.control.database;
 
 import io.spg99.catalog.access.TemporaryLoginRows;
 import io.spg99.catalog.tenant.Tenant;
+import io.spg99.control.audit.EndedSessions;
 import io.spg99.control.cluster.ClusterGateways;
 import io.spg99.control.http.ApiError;
 import io.spg99.control.http.ApiRequest;
@@ -31,7 +32,8 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
 
 /** Lists and ends the clients of a tenant's databases, on all Gateways. No database is asked, so none wakes. */
-public record ClientRoutes(PathTargets targets, TemporaryLoginRows logins, ClusterGateways gateways) {
+public record ClientRoutes(
+        PathTargets targets, TemporaryLoginRows logins, ClusterGateways gateways, EndedSessions ended) {
 
     private static final int DEFAULT_LIMIT = 100;
 
@@ -149,11 +151,16 @@ public record ClientRoutes(PathTargets targets, TemporaryLoginRows logins, Clust
 
     private CompletionStage<HttpResponse> end(ApiRequest request) {
         String id = request.path("client");
-        return targets.database(request)
-                .thenCompose(
-                        found -> gateways.<Ended>ask(replyTo -> new EndClient(found.id(), id, replyTo), ANSWER_LIMIT))
+        return targets.database(request).thenCompose(found -> end(request, found.id(), id));
+    }
+
+    private CompletionStage<HttpResponse> end(ApiRequest request, String databaseId, String id) {
+        return gateways.<Ended>ask(replyTo -> new EndClient(databaseId, id, replyTo), ANSWER_LIMIT)
                 .thenApply(answers -> {
-                    if (answers.received().stream().anyMatch(Ended::found)) {
+                    Optional<Ended> done =
+                            answers.received().stream().filter(Ended::found).findAny();
+                    if (done.isPresent()) {
+                        ended.ofClient(request, databaseId, done.get().client());
                         return HttpResponse.create().withStatus(StatusCodes.NO_CONTENT);
                     }
                     if (answers.missing() > 0) {

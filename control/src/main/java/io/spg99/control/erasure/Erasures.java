@@ -51,6 +51,7 @@ public record Erasures(ErasureRows rows, Databases databases, Optional<UnknownTi
                     return all(checked, this::requireUnused)
                             .thenCompose(_ -> rows.begin(seen.root(), family -> require(family, count)));
                 })
+                .thenCompose(family -> caller.audit().deletes(family.ids()).thenApply(_ -> family))
                 .thenCompose(family -> {
                     family.rows().forEach(this::purge);
                     return receipt(family);

@@ -50,7 +50,8 @@ public record LogRoutes(PathTargets targets, LogRows logs, DatabaseRows database
     private static final Duration CHECK = Duration.ofSeconds(10);
 
     /** @param checkedAt when the database was last seen to be there */
-    private record Position(long last, FoundDatabase database, TextVisibility sight, String search, Instant checkedAt) {
+    private record Position(
+            long last, FoundDatabase database, TextVisibility sight, LogRows.Search search, Instant checkedAt) {
 
         Position after(List<LogRows.Row> rows) {
             return new Position(rows.isEmpty() ? last : rows.getLast().id(), database, sight, search, checkedAt);
@@ -59,13 +60,16 @@ public record LogRoutes(PathTargets targets, LogRows logs, DatabaseRows database
 
     public List<Route> routes() {
         return List.of(Route.get("/v2/tenants/{tenant}/dbs/{database}/logs", this::show)
-                .query("since", "search", "limit", "before", "follow", "format"));
+                .query("since", "until", "search", "limit", "before", "follow", "format"));
     }
 
     private CompletionStage<HttpResponse> show(ApiRequest request) {
         boolean follow = request.flag("follow");
         boolean file = isFile(request);
         Optional<Instant> since = request.time("since");
+        if (request.time("until").isPresent() && follow) {
+            throw ApiError.parameter("until", "does not work with \"follow\"").mentioning("follow");
+        }
         int limit = (int) request.number("limit", DEFAULT_LIMIT, 1, MAX_LIMIT);
         long before = request.number("before", Long.MAX_VALUE, 0, Long.MAX_VALUE);
         return targets.database(request).thenCompose(database -> {
@@ -88,8 +92,8 @@ public record LogRoutes(PathTargets targets, LogRows logs, DatabaseRows database
         };
     }
 
-    private static String search(ApiRequest request) {
-        return request.query("search").orElse("");
+    private static LogRows.Search search(ApiRequest request) {
+        return new LogRows.Search(request.query("search").orElse(""), request.time("until"));
     }
 
     private CompletionStage<HttpResponse> page(
@@ -144,9 +148,9 @@ public record LogRoutes(PathTargets targets, LogRows logs, DatabaseRows database
                         there -> new Position(position.last(), database, position.sight(), position.search(), now)));
     }
 
-    private static ByteString events(List<LogRows.Row> rows, String search) {
+    private static ByteString events(List<LogRows.Row> rows, LogRows.Search search) {
         return ByteString.fromString(rows.stream()
-                .filter(row -> row.has(search))
+                .filter(search::finds)
                 .map(row -> EventStreams.event(row.id(), Responses.write(item(row))))
                 .collect(Collectors.joining()));
     }
@@ -173,9 +177,9 @@ public record LogRoutes(PathTargets targets, LogRows logs, DatabaseRows database
                 .withEntity(HttpEntities.create(ContentTypes.TEXT_PLAIN_UTF8, lines.filter(bytes -> !bytes.isEmpty())));
     }
 
-    private static ByteString lines(List<LogRows.Row> rows, String search) {
+    private static ByteString lines(List<LogRows.Row> rows, LogRows.Search search) {
         StringBuilder text = new StringBuilder();
-        rows.stream().filter(row -> row.has(search)).map(LogRows.Row::line).forEach(line -> {
+        rows.stream().filter(search::finds).map(LogRows.Row::line).forEach(line -> {
             text.append(line.at()).append(' ').append(line.severity()).append(' ');
             if (!line.code().isEmpty()) {
                 text.append(line.code()).append(' ');

@@ -6,6 +6,8 @@ import io.spg99.catalog.access.TextVisibility;
 import io.spg99.catalog.record.StatementRows;
 import io.spg99.compute.statement.RunningStatement;
 import io.spg99.compute.statement.StatementFigures;
+import io.spg99.compute.statement.StatementInterrupts;
+import io.spg99.control.audit.EndedSessions;
 import io.spg99.control.http.ApiError;
 import io.spg99.control.http.ApiRequest;
 import io.spg99.control.http.PathTargets;
@@ -26,7 +28,7 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
 
 /** Shows a database's running statements and statement statistics. A sleeping database is not woken. */
-public record QueryRoutes(PathTargets targets, StatementRows statements, Databases databases) {
+public record QueryRoutes(PathTargets targets, StatementRows statements, Databases databases, EndedSessions ended) {
 
     private static final int DEFAULT_LIMIT = 100;
 
@@ -34,8 +36,11 @@ public record QueryRoutes(PathTargets targets, StatementRows statements, Databas
         String all = "/v2/tenants/{tenant}/dbs/{database}/queries";
         return List.of(
                 Route.get(all, this::list).query("limit", "since", "until", "platform"),
-                // A key that may stop the database may also cancel a statement.
-                Route.post(all + "/{query}/cancel", this::cancel).needs(Permission.CAN_SCALE));
+                // A key that may stop the database may also cancel a statement, and end a session.
+                Route.post(all + "/{query}/cancel", request -> interrupt(request, false))
+                        .needs(Permission.CAN_SCALE),
+                Route.post(all + "/{query}/end", request -> interrupt(request, true))
+                        .needs(Permission.CAN_SCALE));
     }
 
     private CompletionStage<HttpResponse> list(ApiRequest request) {
@@ -75,6 +80,7 @@ public record QueryRoutes(PathTargets targets, StatementRows statements, Databas
                 seen.running().stream()
                         .map(statement -> running(sight, statement))
                         .toList());
+        json.put("running_total", seen.total());
         json.put("since", period.map(StatementRows.Period::since));
         json.put("until", period.map(StatementRows.Period::until));
         json.put(
@@ -99,6 +105,8 @@ public record QueryRoutes(PathTargets targets, StatementRows statements, Databas
         json.put("transaction_started_at", statement.transactionStartedAt());
         json.put("waits_for", statement.waitsFor());
         json.put("blocked_by", statement.blockedBy());
+        json.put("root_blocker", statement.root());
+        json.put("waiting_behind", statement.waitingBehind());
         // A statement that has failed may be no SQL at all, so any of its words may be a value.
         boolean failed = statement.state().endsWith("(aborted)");
         json.put("query", failed ? sight.message(statement.text()) : sight.statement(statement.text()));
@@ -130,16 +138,39 @@ public record QueryRoutes(PathTargets targets, StatementRows statements, Databas
         return Math.round(millis * 1000) / 1000.0;
     }
 
-    private CompletionStage<HttpResponse> cancel(ApiRequest request) {
+    /** The first look finds out whose session it is, which nothing shows after its end. */
+    private CompletionStage<HttpResponse> interrupt(ApiRequest request, boolean toEnd) {
         String id = request.path("query");
-        return targets.database(request)
-                .thenCompose(database -> databases.look(database.id(), Optional.of(id)))
-                .thenApply(seen -> {
-                    if (!seen.cancelled()) {
-                        throw Refused.missing(
-                                "query", "this query is not running: GET …/queries lists the running ones");
-                    }
-                    return Responses.json(StatusCodes.ACCEPTED, Map.of("id", id));
-                });
+        return targets.database(request).thenCompose(database -> {
+            int process = StatementInterrupts.processOf(id).orElseThrow(() -> finished(toEnd));
+            Optional<String> order = Optional.of(toEnd ? StatementInterrupts.toEnd(id) : id);
+            return databases
+                    .look(database.id(), Optional.empty())
+                    .thenApply(seen -> seen.running().stream()
+                            .filter(statement -> statement.process() == process)
+                            .findAny())
+                    .thenCompose(statement -> databases
+                            .look(database.id(), order)
+                            .thenApply(seen -> {
+                                if (!seen.cancelled()) {
+                                    throw finished(toEnd);
+                                }
+                                if (toEnd
+                                        || statement
+                                                .filter(idle -> !idle.state().equals("active"))
+                                                .isPresent()) {
+                                    ended.ofStatement(request, database.id(), process, statement);
+                                }
+                                return Responses.json(StatusCodes.ACCEPTED, Map.of("id", id));
+                            }));
+        });
+    }
+
+    private static Refused finished(boolean toEnd) {
+        return Refused.missing(
+                "query",
+                toEnd
+                        ? "no session was ended, because this query's transaction has finished"
+                        : "this query is not running: GET …/queries lists the running ones");
     }
 }

@@ -236,7 +236,9 @@ final class DeleteDatabase {
                                         .thenApply(hidden -> Stream.concat(ids.stream(), hidden.stream())
                                                 .toList())
                                 : completedStage(ids))
-                        .thenCompose(ids -> deleteAll(ids, purge)
+                        .thenCompose(ids -> caller.audit()
+                                .deletes(ids)
+                                .thenCompose(_ -> deleteAll(ids, purge))
                                 .thenApply(answered ->
                                         new DeletedTenant(tenant, answered, ids.size() - answered.size()))));
     }

@@ -105,7 +105,8 @@ public final class SiblingStatements {
     }
 
     private CompletionStage<SiblingAnswer> createStandard(SiblingRows.Widest widest, String name, String cause) {
-        AuditTrail audit = audit(new TenantApi.Audited(Action.CREATE, cause, widest.tenant(), name, Map.of()));
+        AuditTrail audit =
+                audit(new TenantApi.Audited(Action.CREATE, cause, widest.tenant(), name, Map.of(), Optional.empty()));
         return SiblingStatement.done(api.operations()
                 .create(
                         new Caller.FirstLogin(widest, audit),
@@ -173,7 +174,8 @@ public final class SiblingStatements {
                         + role.map(name -> " as " + name).orElse(""),
                 database.tenant(),
                 request.database(),
-                fields(request)));
+                fields(request),
+                request.loginId().map(id -> new TenantApi.Login(database.spec(), id))));
         AtomicReference<List<String>> shared = new AtomicReference<>(List.of());
         Caller.Session caller = new Caller.Session(
                 database,

@@ -12,6 +12,7 @@ import io.spg99.control.access.PeopleRoutes;
 import io.spg99.control.access.SignInRoutes;
 import io.spg99.control.audit.AuditRecorder;
 import io.spg99.control.audit.AuditRoutes;
+import io.spg99.control.audit.EndedSessions;
 import io.spg99.control.audit.OperationLog;
 import io.spg99.control.audit.StatementLog;
 import io.spg99.control.cluster.ClusterGateways;
@@ -162,7 +163,8 @@ final class ApiWiring {
         OperationIds names = new OperationIds();
         OperationLog events = new OperationLog(catalog.events(), names);
         AuditRecorder audit = new AuditRecorder(system, catalog.audit(), node.meters(), names);
-        serveStatements(new SiblingApi(operations("statement about a database"), new StatementLog(audit, events)));
+        serveStatements(new SiblingApi(
+                operations("statement about a database"), new StatementLog(audit, events, catalog.sqlLogins())));
         return new HttpApi(
                 system,
                 settings,
@@ -238,7 +240,7 @@ final class ApiWiring {
                 new AllDatabasesRoutes(catalog.search(), live, deleted).routes(),
                 databases.routes(),
                 new ErasureRoutes(erasures()).routes(),
-                new ClientRoutes(targets, catalog.sqlLogins(), gateways).routes(),
+                new ClientRoutes(targets, catalog.sqlLogins(), gateways, new EndedSessions(catalog.logs())).routes(),
                 new CredentialRoutes(targets, catalog.branchPasswords(), catalog.sqlLogins(), credentials).routes(),
                 new LoginRoutes(targets, catalog.sqlLogins(), credentials, roles).routes(),
                 new RoleSharingRoutes(targets, catalog.roles()).routes());
@@ -290,7 +292,8 @@ final class ApiWiring {
                 new GroupRoutes(targets, node.databases(), groups, placement(), mover, drains, answers).routes(),
                 new RotationRoutes(node.rotation()).routes(),
                 new TimelineRoutes(node.unknownTimelines(), catalog.tenants(), settings, operations, answers).routes(),
-                new QueryRoutes(targets, catalog.statements(), node.databases()).routes(),
+                new QueryRoutes(targets, catalog.statements(), node.databases(), new EndedSessions(catalog.logs()))
+                        .routes(),
                 new ProfileRoutes(config).routes(),
                 new SettingRoutes(settings, node.nodes(), node.recoveries()).routes(),
                 new SubscriptionSourceRoutes(config).routes());

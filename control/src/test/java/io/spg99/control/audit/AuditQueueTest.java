@@ -75,7 +75,8 @@ class AuditQueueTest {
                         Optional.empty(),
                         Optional.empty(),
                         Optional.empty(),
-                        Optional.empty()));
+                        Optional.empty()),
+                List.of());
     }
 
     private static AuditEntry change(int address) {

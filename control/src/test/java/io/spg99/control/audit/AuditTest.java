@@ -139,6 +139,13 @@ class AuditTest {
                         .at("/fields/0")
                         .toString());
         assertEquals(List.of(), lines(API, "tenant=gone&until=1h"));
+        for (String search : List.of("database=gone/app", "name=app&tenant=gone", "name=gone")) {
+            assertEquals("bootstrap deleteTenant gone ok", lines(API, search).getLast(), search);
+        }
+        assertEquals(List.of(), lines(API, "database=gone/other"));
+        assertEquals(
+                List.of("bootstrap createKey gone deploy ok", "bootstrap revokeKey gone deploy ok"),
+                lines(API, "name=deploy&tenant=gone"));
         for (String wrong : List.of("since=soon", "result=good", "key=a%00b", "tenant=a&database=b/c", "limit=0")) {
             expect(400, API, "GET", "/v2/audit?" + wrong, "");
         }

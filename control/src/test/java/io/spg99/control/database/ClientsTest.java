@@ -94,7 +94,8 @@ class ClientsTest {
 
         @Override
         public CompletionStage<Ended> end(ClientService.EndClient order) {
-            return completedStage(new Ended(order.databaseId().equals(shopId) && ids.contains(order.clientId())));
+            return completedStage(
+                    new Ended(order.databaseId().equals(shopId) && ids.contains(order.clientId()), Optional.empty()));
         }
     }
 

@@ -85,6 +85,12 @@ class LogsTest {
         assertEquals(List.of("three"), messages(path("read") + "?since=2026-12-18T12:00:03Z"));
         assertEquals(List.of("three"), messages(path("read") + "?since=2026-12-18T14:00:03+02:00"));
         assertEquals(List.of(), messages(path("read") + "?since=2026-12-19"));
+        assertEquals(List.of("one"), messages(path("read") + "?until=2026-12-18T12:00:02Z"));
+        assertEquals(
+                "2026-12-18T12:00:01Z ERROR 42P01 one\n",
+                api.get(path("read") + "?format=text&until=2026-12-18T12:00:02Z")
+                        .body());
+        assertEquals(400, api.get(path("read") + "?follow=true&until=1h").status());
         JsonNode newest = api.get(path("read") + "?limit=1").json().at("/items/0");
         assertEquals(
                 List.of("Two\nlines"),

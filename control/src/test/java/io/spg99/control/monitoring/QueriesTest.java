@@ -211,6 +211,8 @@ class QueriesTest {
         assertEquals(404, api.with(other).post(cancel, "").status());
         assertEquals(
                 404, api.post(path(FakeDatabaseActors.BUSY) + "/9.9/cancel", "").status());
+        assertEquals(
+                403, api.with(looks).post(cancel.replace("/cancel", "/end"), "").status());
         assertEquals(202, api.post(cancel, "").status());
     }
 }

@@ -63,7 +63,9 @@ public final class FakeDatabaseActors implements Databases, Histories {
             Optional.empty(),
             Optional.of("Lock: relation"),
             "SELECT 1",
-            List.of(5));
+            List.of(5),
+            0,
+            Optional.of(5));
 
     /** The answer to every request about restore points, unless it is empty. */
     public volatile List<RestorePointView> points = List.of();
@@ -252,7 +254,7 @@ public final class FakeDatabaseActors implements Databases, Histories {
                 .filter(database -> database.spec().name().equals(BUSY))
                 .isPresent();
         return CompletableFuture.completedStage(new StatementsSeen(
-                busy, busy ? List.of(STATEMENT) : List.of(), busy && cancel.equals(Optional.of(STATEMENT.id()))));
+                busy, busy ? List.of(STATEMENT) : List.of(), 0, busy && cancel.equals(Optional.of(STATEMENT.id()))));
     }
 
     @Override

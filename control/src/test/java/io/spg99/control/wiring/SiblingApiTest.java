@@ -54,7 +54,8 @@ class SiblingApiTest {
         OperationIds names = new OperationIds();
         StatementLog log = new StatementLog(
                 new AuditRecorder(api.kit().system(), services.catalog().audit(), services.meters(), names),
-                new OperationLog(services.catalog().events(), names));
+                new OperationLog(services.catalog().events(), names),
+                services.catalog().sqlLogins());
         SiblingApi shared = new SiblingApi(api.operations(services), log);
         return new SiblingStatements(
                         services.catalog().siblings(),

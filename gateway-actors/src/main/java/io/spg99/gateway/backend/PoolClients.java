@@ -141,15 +141,17 @@ public record PoolClients(ServerPools pools) implements ClientService.Sessions {
     @Override
     public CompletionStage<Ended> end(ClientService.EndClient order) {
         return inPools(pool -> pool.databaseId().equals(order.databaseId()), pool -> end(pool, order.clientId()))
-                .thenApply(found -> new Ended(found.contains(true)));
+                .thenApply(found -> found.stream().flatMap(Optional::stream).findAny())
+                .thenApply(client -> new Ended(client.isPresent(), client));
     }
 
-    private boolean end(PoolAdmin pool, String clientId) {
+    private Optional<ConnectedClient> end(PoolAdmin pool, String clientId) {
         Optional<PooledSession> found = connected(pool)
                 .filter(session -> session.status().clientId().equals(clientId))
                 .findAny();
+        Optional<ConnectedClient> client = found.map(session -> describe(pool.context(), session.status()));
         found.ifPresent(PooledSession::terminate);
-        return found.isPresent();
+        return client;
     }
 
     private <T> CompletionStage<List<T>> inPools(Predicate<PoolContext> wanted, Function<PoolAdmin, T> task) {

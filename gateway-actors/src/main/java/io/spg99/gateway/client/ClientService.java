@@ -66,7 +66,8 @@ public final class ClientService {
 
     public record Causes(List<AwakeCause> causes) implements GatewayMessage {}
 
-    public record Ended(boolean found) implements GatewayMessage {}
+    /** @param client a Gateway of release 0.6.0 does not send it */
+    public record Ended(boolean found, Optional<ConnectedClient> client) implements GatewayMessage {}
 
     /** Port: this Gateway's sessions. Any thread may call it. */
     public interface Sessions {

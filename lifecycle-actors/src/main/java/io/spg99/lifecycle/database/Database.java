@@ -67,7 +67,7 @@ public final class Database {
     /**
      * Asks for the statements that the database's sessions are running, without waking it.
      *
-     * @param cancel the id of a statement to cancel
+     * @param cancel an order that cancels a statement, or ends its transaction
      */
     public record Look(Optional<String> cancel, ActorRef<StatementsSeen> replyTo) implements Request, LifecycleMessage {
 

@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.view;
 
+import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import com.fasterxml.jackson.databind.annotation.JsonNaming;
@@ -30,4 +31,13 @@ public record StateChange(
 
     /** The beginning of the reason for which a branch is deleted when its creation has failed. */
     public static final String BRANCH_FAILED = "the branch cannot be created: ";
+
+    /** The reason for which a database is deleted at its expiry. */
+    public static final String EXPIRED = "the database has expired";
+
+    /** Whether this change begins the deletion of a database that has expired. */
+    @JsonIgnore
+    public boolean isExpiry() {
+        return to.equals("deleting") && reason.equals(EXPIRED);
+    }
 }

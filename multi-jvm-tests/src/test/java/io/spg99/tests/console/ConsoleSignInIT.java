@@ -261,6 +261,19 @@ class ConsoleSignInIT {
     }
 
     @Test
+    void givenAPersonWhoDropsADatabaseBySql_thenTheAuditLogNamesThem() throws Exception {
+        signIn(SHOP, "dropper", "owners");
+        try (Connection connection = DriverManager.getConnection(shownUrl());
+                Statement statement = connection.createStatement()) {
+            statement.execute("CREATE DATABASE regretted");
+            statement.execute("DROP DATABASE regretted");
+        }
+        logInAsOperator("#/audit?person=dropper@example.com");
+        browser.see(".audit tr:has([title=deleteDatabase])", "regretted");
+        browser.see(".audit tr:has([title=deleteDatabase])", "dropper@example.com");
+    }
+
+    @Test
     @Ci
     void givenAPersonWithAnOpenSession_whenTheOperatorEndsTheirAccess_thenNothingOfTheirsWorks() throws Exception {
         signIn(SHOP, "leaver", "readers");

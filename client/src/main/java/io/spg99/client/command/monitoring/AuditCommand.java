@@ -21,7 +21,8 @@ public final class AuditCommand {
     private static final String PATH = "/v2/audit";
 
     /** The other actions have the names of the API's operations. */
-    private static final List<String> ACTIONS_WITHOUT_ROUTE = List.of("logIn", "logOut", "confirmLogin");
+    private static final List<String> ACTIONS_WITHOUT_ROUTE =
+            List.of("logIn", "logOut", "confirmLogin", "expireDatabase");
 
     private static final int DEFAULT_LIMIT = 50;
 
@@ -38,6 +39,7 @@ public final class AuditCommand {
                 .option("--since TIME", "The start: a date, a time, or how long ago.")
                 .option("--until TIME", "The end, in the same forms.")
                 .option("--tenant TENANT", "Only entries about this tenant. The argument may also be a tenant.")
+                .option("--name NAME", "Only entries about a tenant, a database or another object of this name.")
                 .option("--key KEY", "Only requests with the API key of this name or ID.")
                 .option("--person PERSON", "Only requests of the person or CI job with this name or subject.")
                 .option("--action ACTION", "Only this action, such as deleteDatabase.")
@@ -70,6 +72,9 @@ public final class AuditCommand {
                 "OBJECT=object",
                 "RESULT=result",
                 "DETAILS=details"));
+        if (hasNamesakes(entries)) {
+            columns.add(2, "KEY ID=key_id");
+        }
         if (entries.stream().anyMatch(entry -> entry.has("person"))) {
             columns.add(1, "PERSON=person");
         }
@@ -84,6 +89,18 @@ public final class AuditCommand {
         }
     }
 
+    /** Returns true if two keys have one name. The column of the person tells the keys of sign-ins apart. */
+    private static boolean hasNamesakes(List<Json> entries) {
+        return entries.stream()
+                .filter(entry -> !entry.has("person"))
+                .collect(Collectors.groupingBy(
+                        entry -> entry.text("key_name"),
+                        Collectors.mapping(entry -> entry.text("key_id"), Collectors.toSet())))
+                .values()
+                .stream()
+                .anyMatch(ids -> ids.size() > 1);
+    }
+
     private static String path(Call call) {
         String path = pathOf(call.argumentOrTenant().orElse(""));
         for (String name : List.of("since", "until")) {
@@ -92,7 +109,7 @@ public final class AuditCommand {
                     .orElse("");
             path = Api.query(path, name, time);
         }
-        for (String name : List.of("key", "person", "action", "result")) {
+        for (String name : List.of("name", "key", "person", "action", "result")) {
             path = Api.query(path, name, call.value("--" + name).orElse(""));
         }
         return path;
@@ -111,6 +128,10 @@ public final class AuditCommand {
         call.argumentOrTenant()
                 .filter(object -> !object.isBlank() && hasNoEntry(api, pathOf(object)))
                 .ifPresent(object -> api.get(DatabaseName.pathOfEither(object)));
+        unseen(call, "name").ifPresent(name -> {
+            throw Failure.failed(
+                    "the audit log has no entry about '%s': give the whole name, in its case".formatted(name));
+        });
         unseen(call, "key").ifPresent(key -> requireKey(api, key));
         unseen(call, "person").ifPresent(person -> {
             throw Failure.failed(
@@ -163,6 +184,7 @@ public final class AuditCommand {
                 .with("at", entry.get("at"))
                 .with("person", entry.get("person"))
                 .with("key", entry.get("key_name"))
+                .with("key_id", entry.get("key_id"))
                 .with("client", entry.get("client"))
                 .with("address", join(entry, " via ", "forwarded_for", "address"))
                 .with("action", entry.get("action"))

@@ -25,6 +25,7 @@ public final class ClientsCommand {
         "ROLE=role",
         LOGIN,
         PERSON,
+        "PROCESS=process",
         "ADDRESS=address",
         "APPLICATION=application_name",
         "STATE=state",

@@ -35,6 +35,7 @@ public final class MonitoringCommands {
 
     private static final String[] RUNNING = {
         "ID=id",
+        "WAITING BEHIND=waiting_behind",
         "USER=user",
         "APPLICATION=application",
         "STATE=state",
@@ -73,14 +74,18 @@ public final class MonitoringCommands {
                         .option("--until TIME", "The end, in the same forms.")
                         .option("--limit N", "Show at most this many statements, up to " + MOST_STATEMENTS + ".")
                         .option("--platform", "Include the platform's own statements.")
-                        .option("--running", "Show the running statements instead, and which ones block them.")
+                        .option("--running", "Show the running statements instead, those that block the most first.")
                         .option("--cancel ID", "Cancel the running statement with this ID.")
+                        .option("--end ID", "End that statement's transaction and session, whatever they run now.")
                         .examples("acme/shop --since 1h", "acme/shop --running"),
                 Command.of("logs", "TENANT/DB", "Show the log of a database.", MonitoringCommands::logs)
                         .option("-f, --follow", "Keep printing new lines, until Ctrl-C.")
                         .option("--limit N", "Show only the newest N lines. It does not work with --follow.")
                         .option("--grep TEXT", "Show only lines that contain this text.")
-                        .option("--since TIME", "The start: a date, a time, or how long ago (default: 1h).")
+                        .option(
+                                "--since TIME",
+                                "The start: a date, a time, or how long ago (default without --until: 1h).")
+                        .option("--until TIME", "The end, in the same forms. It does not work with --follow.")
                         .examples("acme/shop --follow", "acme/shop --since 2d --grep deadlock"));
     }
 
@@ -147,7 +152,13 @@ public final class MonitoringCommands {
                         "server connections",
                         of(number(step, "server_connections"), number(step, "server_connections_limit")))
                 .with("waiting clients", number(step, "pool_queue"))
-                .with("transactions/s", rate(step, "transactions", seconds))
+                // PostgreSQL's rollbacks include those of jobs, which no Gateway counts as transactions.
+                .with(
+                        "transactions/s",
+                        rate(
+                                step,
+                                step.number("rollbacks") > step.number("transactions") ? "rollbacks" : "transactions",
+                                seconds))
                 .with("rollbacks/s", rate(step, "rollbacks", seconds))
                 .with("buffer reads/s", rate(step, "buffer_reads", seconds))
                 .with("fetched blocks/s", rate(step, "read_through_misses", seconds))
@@ -181,14 +192,19 @@ public final class MonitoringCommands {
 
     private static void queries(Call call) {
         String path = call.database().path() + "/queries";
-        Optional<String> cancel = call.value("--cancel");
+        List<String> actions =
+                Stream.of("cancel", "end").filter(name -> call.has("--" + name)).toList();
         boolean running = call.has("--running");
-        if ((running || cancel.isPresent())
-                && Stream.of("--since", "--until", "--platform").anyMatch(call::has)) {
-            throw Failure.wrongCall("--since, --until and --platform work with neither --running nor --cancel");
+        if (actions.size() > 1) {
+            throw Failure.wrongCall("give either --cancel or --end");
         }
-        if (cancel.isPresent()) {
-            call.printOne(call.api().post(path + Api.path(cancel.get(), "cancel"), Json.object()));
+        if ((running || !actions.isEmpty())
+                && Stream.of("--since", "--until", "--platform").anyMatch(call::has)) {
+            throw Failure.wrongCall("--since, --until and --platform work with neither --running, --cancel nor --end");
+        }
+        if (!actions.isEmpty()) {
+            String action = actions.getFirst();
+            call.printOne(call.api().post(path + Api.path(call.required("--" + action), action), Json.object()));
             return;
         }
         for (String name : List.of("since", "until")) {
@@ -211,7 +227,11 @@ public final class MonitoringCommands {
                                 .toList()
                         : rows,
                 running ? RUNNING : STATISTICS);
-        if (rows.size() < all.size() || (!running && !rows.isEmpty() && rows.size() == (int) queries.number("limit"))) {
+        if (running && all.size() < queries.number("running_total")) {
+            call.say("The list has only the first %d of %s sessions."
+                    .formatted(rows.size(), queries.text("running_total")));
+        } else if (rows.size() < all.size()
+                || (!running && !rows.isEmpty() && rows.size() == (int) queries.number("limit"))) {
             call.say("The list ends at its limit of %d. --limit allows up to %d statements."
                     .formatted(rows.size(), MOST_STATEMENTS));
         }
@@ -224,9 +244,13 @@ public final class MonitoringCommands {
         }
     }
 
-    /** Names each blocker by the ID that {@code --cancel} takes, if it is one of the rows. */
+    /**
+     * Names the root of the row's pile-up by the ID that {@code --end} takes, if it is one of the rows. A deadlock has no
+     * root, so the direct blockers stand for it.
+     */
     private static Json blockers(Json row, List<Json> rows) {
-        List<String> names = row.items("blocked_by").stream()
+        List<Json> blockers = row.isNull("root_blocker") ? row.items("blocked_by") : List.of(row.get("root_blocker"));
+        List<String> names = blockers.stream()
                 .map(process -> rows.stream()
                         .filter(other -> other.get("process").equals(process))
                         .map(other -> other.text("id"))
@@ -250,9 +274,16 @@ public final class MonitoringCommands {
     }
 
     private static void logs(Call call) {
-        String since = TimeOptions.past("--since", call.value("--since").orElse(DEFAULT_SINCE));
+        String until = call.value("--until")
+                .map(text -> TimeOptions.past("--until", text))
+                .orElse("");
+        // The default start could lie after the end.
+        String since = call.value("--since")
+                .or(() -> until.isEmpty() ? Optional.of(DEFAULT_SINCE) : Optional.empty())
+                .map(text -> TimeOptions.past("--since", text))
+                .orElse("");
         String search = call.value("--grep").orElse("");
-        String path = call.database().path() + "/logs";
+        String path = Api.query(call.database().path() + "/logs", "until", until);
         Output output = call.output();
         int limit = EventsCommand.limit(call).orElse(Integer.MAX_VALUE);
         if (!call.has("--follow")) {

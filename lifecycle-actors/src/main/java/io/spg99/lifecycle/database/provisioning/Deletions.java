@@ -27,6 +27,7 @@ import io.spg99.lifecycle.model.Tunables;
 import io.spg99.lifecycle.setting.JobSetting;
 import io.spg99.lifecycle.setting.OutgoingConnections;
 import io.spg99.lifecycle.setting.Protection;
+import io.spg99.lifecycle.view.StateChange;
 import io.spg99.settings.Plural;
 import java.time.Duration;
 import java.time.Instant;
@@ -211,7 +212,7 @@ public record Deletions(
     }
 
     private static String reason(Optional<ActorRef<DatabaseReply>> replyTo) {
-        return replyTo.isPresent() ? "deletion requested" : "the database has expired";
+        return replyTo.isPresent() ? "deletion requested" : StateChange.EXPIRED;
     }
 
     private DeletionPolicy policy() {

@@ -80,6 +80,7 @@ public final class StatementMonitor {
         return new StatementsSeen(
                 true,
                 running.statements(),
+                running.total(),
                 look.cancel().map(running.cancelled()::get).orElse(false));
     }
 

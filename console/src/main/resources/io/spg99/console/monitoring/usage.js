@@ -1,7 +1,7 @@
 // What was used, by day, tenant and database, and how much the plan allows.
 
 import { html, nothing, svg } from 'lit-html';
-import { get } from '../api/api.js';
+import { get, serverTime } from '../api/api.js';
 import { bytes } from './charts.js';
 import { moment, size } from '../ui/format.js';
 import { pagesView } from '../ui/paged-list.js';
@@ -25,7 +25,7 @@ const HOURS_SHOWN_MS = 2 * DAY_MS;
 
 /** The first of a month, in UTC as it is counted. @param {number} ago */
 function month(ago) {
-  const now = new Date();
+  const now = new Date(serverTime());
   return new Date(Date.UTC(now.getUTCFullYear(), now.getUTCMonth() - ago));
 }
 
@@ -33,7 +33,7 @@ function month(ago) {
 const TIMES = {
   u_month: () => ({ from: month(0) }),
   u_last_month: () => ({ from: month(1), to: month(0) }),
-  u_day: () => ({ from: new Date(Date.now() - DAY_MS) }),
+  u_day: () => ({ from: new Date(serverTime() - DAY_MS) }),
   u_year: () => ({ from: month(11) }),
 };
 

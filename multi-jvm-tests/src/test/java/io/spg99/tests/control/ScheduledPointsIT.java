@@ -3,31 +3,27 @@ package io.spg99.tests.control;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.base.file.FileTree;
 import io.spg99.harness.DevProcess;
 import io.spg99.harness.LiveTree;
 import io.spg99.harness.client.ApiClient;
-import io.spg99.harness.process.Program;
 import io.spg99.testrules.Slow;
 import io.spg99.testrules.WaitLimits;
 import io.spg99.tests.support.Cli;
-import java.io.InputStream;
+import io.spg99.tests.support.LaterClock;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
@@ -46,7 +42,7 @@ class ScheduledPointsIT {
     void givenASchedule_whenDaysPass_thenEachChangedDayGetsAPointWithoutAWake_untilThePurge() throws Exception {
         Path directory = DevProcess.temporaryDirectory();
         try {
-            Path library = compile(directory);
+            LaterClock clock = new LaterClock(directory);
             Path data = directory.resolve("data");
             LocalDate day;
             int generation;
@@ -65,7 +61,7 @@ class ScheduledPointsIT {
                 day = LocalDate.ofInstant(due, ZoneOffset.UTC).minusDays(1);
             }
 
-            try (DevProcess dev = startOn(day.plusDays(1), data, library)) {
+            try (DevProcess dev = startOn(day.plusDays(1), data, clock)) {
                 assertEquals(
                         List.of("end-of-" + day),
                         awaitPoints(dev.api(), generation).findValuesAsText("name"));
@@ -73,7 +69,7 @@ class ScheduledPointsIT {
                 generation = sleep(dev.api());
             }
 
-            try (DevProcess dev = startOn(day.plusDays(2), data, library)) {
+            try (DevProcess dev = startOn(day.plusDays(2), data, clock)) {
                 JsonNode points = awaitPoints(dev.api(), generation);
                 assertEquals(List.of("end-of-" + day), points.findValuesAsText("name"), "it was only read");
                 assertEquals(List.of(day.plusDays(1).toString()), points.findValuesAsText("last"));
@@ -86,7 +82,7 @@ class ScheduledPointsIT {
             }
 
             Path trusting = Files.writeString(directory.resolve("dev.conf"), "spg99.lifecycle.longest-clock-doubt = 0");
-            try (DevProcess dev = startOn(day.plusDays(3), data, library, "--config", trusting.toString())) {
+            try (DevProcess dev = startOn(day.plusDays(3), data, clock, "--config", trusting.toString())) {
                 Awaitility.await("the purge")
                         .atMost(WaitLimits.HANG)
                         .until(() -> deleted(dev).isEmpty());
@@ -129,26 +125,11 @@ class ScheduledPointsIT {
         awaitDeleted(dev, points.at("/items/0"));
     }
 
-    private static Path compile(Path directory) throws Exception {
-        Path source = directory.resolve("later_clock.c");
-        Path library = directory.resolve("later_clock.so");
-        try (InputStream in = Objects.requireNonNull(ScheduledPointsIT.class.getResourceAsStream("later_clock.c"))) {
-            Files.copy(in, source);
-        }
-        assumeTrue(
-                Program.succeeds("cc", "-shared", "-fPIC", "-o", library.toString(), source.toString(), "-ldl"),
-                "no C compiler: the clock cannot be moved");
-        return library;
-    }
-
     /** By 21:00, every database's point is due. */
-    private static DevProcess startOn(LocalDate day, Path data, Path library, String... options) {
-        long ahead = Duration.between(Instant.now(), day.atTime(21, 0).toInstant(ZoneOffset.UTC))
-                .toSeconds();
-        return DevProcess.start(
-                data,
-                Map.of("LD_PRELOAD", library.toString(), "SPG99_TEST_CLOCK_AHEAD", String.valueOf(ahead)),
-                options);
+    private static DevProcess startOn(LocalDate day, Path data, LaterClock clock, String... options)
+            throws IOException {
+        clock.set(day.atTime(21, 0).toInstant(ZoneOffset.UTC));
+        return DevProcess.start(data, clock.forPlatform(), options);
     }
 
     /** Reads only the catalog's list until nothing is due, so that the platform must start the actor by itself. */

@@ -1,7 +1,7 @@
 // API keys: what each sees and may do.
 
 import { html, nothing } from 'lit-html';
-import { get, post, remove } from '../api/api.js';
+import { get, post, remove, serverTime } from '../api/api.js';
 import { ago, moment } from '../ui/format.js';
 import { limitsText, permissionsText, personView, RightsFields, scopeText } from './key-rights.js';
 import { holder, mayCreateKeys, mayRevokeKeys } from '../api/rights.js';
@@ -66,7 +66,7 @@ export class KeysPage {
       <td>${scopeText(key)}</td>
       <td data-name=${t('permissions')}>${permissionsText(key)} <small class="line">${limitsText(key)}</small></td>
       <td class="wide" title=${moment(key.last_used_at)}>${ago(key.last_used_at)}</td>
-      <td data-name=${t('expires')}>${key.expires_at ? moment(key.expires_at) : '∞'}</td>
+      <td data-name=${t('expires')}>${key.expires_at ? moment(key.expires_at) : '∞'} ${Date.parse(key.expires_at ?? '') <= serverTime() ? html`<small class="tag problem">${t('key_expired')}</small>` : nothing}</td>
       <td class="actions">
         ${mayRevokeKeys() && key.id !== holder().id
           ? html`<button class="quiet small bad" aria-label="${t('revoke')}: ${key.name}" @click=${() => this.revoke(key)}>${t('revoke')}</button>`

@@ -12,7 +12,8 @@ import './words-operations.js';
  * @param {boolean} named whether to say which database it is about
  */
 export function recordView(operation, named) {
-  const { kind, state, tenant, database, target, progress, error, losses } = operation;
+  const { state, tenant, database, progress, error, losses } = operation;
+  const { kind, target } = operation.kind === 'restore' && operation.target === 'undo' ? { kind: 'undo', target: null } : operation;
   const title = hasText(`op_${kind}`) ? t(`op_${kind}`) : kind;
   return html`${named && database ? html`<b>${tenant} / ${database}</b> ` : nothing}${target ? `${title}: ${target}` : title}
     <span class="state ${state}"><i aria-hidden="true"></i>${t(`op_${state}`)}</span>

@@ -6,6 +6,7 @@ const OPERATION_WORDS = {
   en: {
     op_branch: 'Branch from a database',
     op_restore: 'Restore',
+    op_undo: 'Undo of a restore or reset',
     op_reset: 'Reset from another database',
     op_build_change: 'Change of the PostgreSQL build',
     op_upgrade: 'Upgrade of PostgreSQL',
@@ -60,6 +61,7 @@ const OPERATION_WORDS = {
   ru: {
     op_branch: 'Ветка от базы',
     op_restore: 'Восстановление',
+    op_undo: 'Откат восстановления или сброса',
     op_reset: 'Сброс к состоянию другой базы',
     op_build_change: 'Смена сборки PostgreSQL',
     op_upgrade: 'Обновление PostgreSQL',

@@ -38,6 +38,26 @@ export async function awaitEnd({ operation_id: id }, onProgress) {
   return undefined;
 }
 
+/**
+ * The API answers a restore only at its end, or after 20 seconds. This finds its record meanwhile, so that it can be cancelled.
+ *
+ * @param {{tenant: string, name: string}} database
+ * @param {string} kind
+ * @param {Promise<unknown>} answer
+ * @returns {Promise<string | undefined>} the operation's ID, unless the answer comes first
+ */
+export async function findRunning({ tenant, name }, kind, answer) {
+  const query = new URLSearchParams({ database: `${tenant}/${name}`, kind, state: 'running' });
+  const answered = Promise.allSettled([answer]);
+  while (!(await Promise.race([answered, new Promise((resolve) => setTimeout(resolve, POLL_MS))]))) {
+    const found = await Promise.race([answered, get(`/v2/operations?${query}`).catch(() => undefined)]);
+    if (found?.items?.length > 0) {
+      return found.items[0].id;
+    }
+  }
+  return undefined;
+}
+
 /** The kinds whose cancellation needs only permissions, each with those permissions. @type {Record<string, string[]>} */
 const CANCELLED_WITH = {
   branch: ['can_create_db'],

@@ -455,6 +455,22 @@
  */
 
 /**
+ * What `ask` shows. While the work runs, the way out reads Cancel only if the work is `stoppable`. Otherwise it reads Close, and
+ * the work goes on.
+ *
+ * @typedef {object} Dialog
+ * @property {string} title
+ * @property {() => unknown} view
+ * @property {string} [action] text of the button that sends the form; without one there is only a way out, and any work begins at once
+ * @property {() => string} [dismiss] gives the text of the button that closes the dialog while no work runs
+ * @property {boolean} [dangerous]
+ * @property {boolean} [wide]
+ * @property {boolean} [stoppable] the work stops at its signal, and throws the signal's reason once it knows that it has changed nothing
+ * @property {() => string} [unsaved] gives a warning, if any, that the first Escape shows instead of closing the dialog
+ * @property {(form: FormData, cancelled: AbortSignal) => Promise<void>} [work] its signal tells that the user has closed the dialog
+ */
+
+/**
  * A page of the Console.
  *
  * @typedef {object} Page

@@ -11,7 +11,7 @@ import * as live from '../api/live.js';
 import { noticeView } from '../ui/notice.js';
 import { loadProfiles } from '../ui/profiles.js';
 import { holder, maySee, onlyConfirms, platform, setHolder } from '../api/rights.js';
-import { attempt, closeDialogs, failedView, messagesView, onUpdate, retryFailed, say, update, why } from '../ui/ui.js';
+import { attempt, closeDialogs, failedView, ignoreSecondClick, messagesView, onUpdate, retryFailed, say, update, why } from '../ui/ui.js';
 import { language, switchLanguage, t } from '../ui/words.js';
 
 /** @typedef {import('../api/types.js').Page} Page */
@@ -240,7 +240,7 @@ function menuView() {
       ${onlyConfirms() ? nothing : html`<button class="quiet find" @click=${openFinder}><span>${t('search')}</span><kbd>Ctrl K</kbd></button>`}
       ${person ? html`<p class="person" title=${person}><b>${person}</b> ${keyName}</p>` : html`<p title=${t('api_key')}>${keyName}</p>`}
       <div class="tools">
-        <button class="quiet small" title=${t('theme')} aria-label=${t('theme')} @click=${nextTheme}>◐</button>
+        <button class="quiet small repeats" title=${t('theme')} aria-label=${t('theme')} @click=${nextTheme}>◐</button>
         <button class="quiet small" lang=${language === 'en' ? 'ru' : 'en'} @click=${changeLanguage}>${t('language')}</button>
         <button class="quiet small" @click=${() => attempt(logout)}>${t('logout')}</button>
       </div>
@@ -360,6 +360,7 @@ applyTheme();
 document.querySelector('noscript')?.remove();
 window.addEventListener('hashchange', onAddress);
 window.addEventListener('keydown', onKey);
+window.addEventListener('click', ignoreSecondClick, { capture: true });
 document.addEventListener('visibilitychange', () => document.hidden || checkContact());
 setInterval(draw, TIMES_PASS_MS);
 checkContact();

@@ -205,7 +205,7 @@ export class DatabasePage {
     const switchBranch = () =>
       attempt(async () => (await withStyle('history/history.css', import('../history/branches.js'))).askToSwitch(database, this.partName));
     return html`<header class="title">
-        <h1><a href="#/databases?search=${encodeURIComponent(`${this.tenant}/`)}">${this.tenant}</a> / ${database.name} ${database.parent ? nothing : branchTagsView(database)}</h1>
+        <h1><a href="#/databases?tenant=${encodeURIComponent(this.tenant)}">${this.tenant}</a> / ${database.name} ${database.parent ? nothing : branchTagsView(database)}</h1>
         ${database.parent || this.branches ? html`<button class="quiet small switch" aria-haspopup="dialog" @click=${switchBranch}>${t('switch_branch')}</button>` : nothing}
         <div class="actions">
           ${may('can_create_db') && !database.import ? html`<button class="quiet" @click=${() => branch(database)}>${t('create_branch')}</button>` : nothing}

@@ -40,7 +40,7 @@ export function openFinder() {
       return false;
     }
     const picked = isPicked ? places[chosen].href : '';
-    places = matches(found.items, text.trim().toLowerCase());
+    places = matches(found.items, text.trim().toLowerCase().replace(/\s*\/\s*/, '/'));
     chosen = Math.max(0, places.findIndex(({ href }) => href === picked));
     isPicked = places[chosen]?.href === picked;
     problem = found.error ? why(found.error) : '';

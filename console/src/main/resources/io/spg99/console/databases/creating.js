@@ -1,17 +1,25 @@
 // The dialog that creates a database.
 
 import { html, nothing } from 'lit-html';
-import { addressOf, get, post, put } from '../api/api.js';
+import { ApiError, addressOf, get, post, put } from '../api/api.js';
 import { NAME } from '../api/names.js';
 import { holder, may } from '../api/rights.js';
 import { PROFILES, profileText } from '../ui/profiles.js';
-import { ask, say } from '../ui/ui.js';
+import { ask, Refusal, say } from '../ui/ui.js';
 import { offeredVersions, versionOf, versionView } from '../ui/versions.js';
 import { t } from '../ui/words.js';
 import '../access/words-access.js';
 
 /** Suggestions only. The server accepts any locale that ICU knows. */
 const LOCALES = ['C.UTF-8', 'und', 'en-US', 'de-DE', 'es-ES', 'fr-FR', 'ru-RU'];
+
+/** @param {string} tenant */
+function isMissing(tenant) {
+  return get(`/v2/tenants/${encodeURIComponent(tenant)}`).then(
+    () => false,
+    (error) => (error instanceof ApiError && error.status === 404) || Promise.reject(error),
+  );
+}
 
 /** Asks for a new database of an existing or a new tenant, and opens its page. */
 export async function askToCreate() {
@@ -20,6 +28,8 @@ export async function askToCreate() {
   const { postgres_version: usual = 0, postgres_versions: versions = [] } = await offeredVersions();
   const others = versions.filter((version) => version !== usual);
   const one = tenants.items.length === 1 ? tenants.items[0].name : '';
+  /** The typed tenant, once it is known not to exist. */
+  let missing = '';
   ask({
     title: t('create_database'),
     action: t('create'),
@@ -27,6 +37,7 @@ export async function askToCreate() {
         >${t('tenant')}<input name="tenant" list="tenants" value=${one} required pattern=${NAME} autocomplete="off" spellcheck="false" ?autofocus=${!one} />
         <small>${may('can_create_tenant') ? t('new_tenant_hint') : nothing}</small></label
       >
+      ${missing ? html`<label class="check"><input type="checkbox" name="new_tenant" value=${missing} />${t('new_tenant_wanted', { name: missing })}</label>` : nothing}
       <datalist id="tenants">${tenants.items.map(({ name }) => html`<option value=${name}></option>`)}</datalist>
       <label
         >${t('name')}<input name="name" required pattern=${NAME} autocomplete="off" spellcheck="false" ?autofocus=${!!one} />
@@ -42,7 +53,11 @@ export async function askToCreate() {
     work: async (form) => {
       const tenant = String(form.get('tenant'));
       const name = String(form.get('name'));
-      if (holder().scope !== 'tenant' && may('can_create_tenant') && !tenants.items.some((other) => other.name === tenant)) {
+      if (holder().scope !== 'tenant' && may('can_create_tenant') && !tenants.items.some((other) => other.name === tenant) && (await isMissing(tenant))) {
+        if (form.get('new_tenant') !== tenant) {
+          missing = tenant;
+          throw new Refusal(t('tenant_missing', { name: tenant }));
+        }
         await put(`/v2/tenants/${encodeURIComponent(tenant)}`);
       }
       const locale = String(form.get('locale')).trim() || undefined;

@@ -59,6 +59,7 @@ export class DatabasesPage {
   /** @param {URLSearchParams} query what is searched for: it stays in the address */
   constructor(query) {
     this.text = query.get('search') ?? '';
+    this.tenant = query.get('tenant') ?? '';
     this.state = query.get('state') ?? '';
     this.label = query.getAll('label').join(',');
     this.sort = query.get('sort') ?? COLUMNS[0].sort;
@@ -124,6 +125,7 @@ export class DatabasesPage {
       sort: this.sort,
       limit: String(SHOWN),
       offset: String(this.offset),
+      ...(this.tenant ? { tenant: this.tenant } : {}),
       ...(this.state ? { state: this.state } : {}),
       ...(this.label ? { label: this.label } : {}),
     });
@@ -163,13 +165,13 @@ export class DatabasesPage {
   }
 
   /**
-   * @param {{text?: string, state?: string, label?: string, sort?: string, offset?: number}} wanted
+   * @param {{text?: string, tenant?: string, state?: string, label?: string, sort?: string, offset?: number}} wanted
    * @param {number} [millis]
    */
   look(wanted, millis = 0) {
     Object.assign(this, { offset: 0 }, wanted);
     const query = new URLSearchParams();
-    Object.entries({ search: this.text, state: this.state, label: this.label, sort: this.sort === COLUMNS[0].sort ? '' : this.sort }).forEach(
+    Object.entries({ search: this.text, tenant: this.tenant, state: this.state, label: this.label, sort: this.sort === COLUMNS[0].sort ? '' : this.sort }).forEach(
       ([name, value]) => value && query.set(name, value),
     );
     if (this.offset > 0) {
@@ -182,7 +184,7 @@ export class DatabasesPage {
   }
 
   isFiltered() {
-    return !!(this.text || this.state || this.label);
+    return !!(this.text || this.tenant || this.state || this.label);
   }
 
   showsLoad() {
@@ -215,7 +217,7 @@ export class DatabasesPage {
     const isGone = (/** @type {string | null} */ id) => !filtered && found.total === found.items.length && !found.items.some((one) => one.id === id);
     return html`${this.toolsView(found)}
       ${found.total === 0
-        ? emptyView(t(isBadLabel(this.label, this.problem) ? 'e_BadRequest' : this.label ? 'no_label_match' : 'no_match'), html`<button class="quiet" @click=${() => this.look({ text: '', state: '', label: '' })}>${t('clear_filters')}</button>`)
+        ? emptyView(t(isBadLabel(this.label, this.problem) ? 'e_BadRequest' : this.label ? 'no_label_match' : 'no_match'), html`<button class="quiet" @click=${() => this.look({ text: '', tenant: '', state: '', label: '' })}>${t('clear_filters')}</button>`)
         : html`<table class="list databases">
               <thead>
                 <tr>
@@ -252,6 +254,7 @@ export class DatabasesPage {
         />
         <kbd>/</kbd>
       </label>
+      ${this.tenant ? html`<button class="chip" aria-pressed="true" @click=${() => this.look({ tenant: '' })}>${t('tenant')}: ${this.tenant} ✕</button>` : nothing}
       ${labelFilterView(this.label, this.problem, (label) => this.look({ label }))}
       <div class="chips" role="group" aria-label=${t('state')}>
         ${chip('')} ${STATES.filter((state) => found.states[state] || this.state === state).map(chip)}

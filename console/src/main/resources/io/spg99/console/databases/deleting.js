@@ -69,7 +69,7 @@ export async function askToDelete(database, then) {
     t('delete_confirm', database),
   ];
   askByName({
-    title: t('delete_database', database),
+    title: t('delete_database', { name: `${database.tenant} / ${database.name}` }),
     hint: hints.filter(Boolean).join(' '),
     name: database.name,
     more: erasureLink(database),

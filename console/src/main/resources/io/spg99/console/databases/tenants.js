@@ -98,7 +98,7 @@ export class TenantsPage {
   /** @param {Tenant} tenant */
   rowView(tenant) {
     return html`<tr>
-      <td class="name"><a href="#/databases?search=${encodeURIComponent(`${tenant.name}/`)}">${tenant.name}</a></td>
+      <td class="name"><a href="#/databases?tenant=${encodeURIComponent(tenant.name)}">${tenant.name}</a></td>
       <td class="wide"><code>${tenant.pg_user}</code></td>
       <td class="wide">${moment(tenant.created_at)}</td>
       <td class="actions">

@@ -11,6 +11,7 @@ import { t } from '../ui/words.js';
 import { askToDiscard, chosenPoint, deletePreview, keepPreview } from './branching.js';
 import { momentView } from './history-texts.js';
 import { NOW } from './moments.js';
+import { byPointName } from './points.js';
 import { preparedTagsView } from './preparing.js';
 import { askToReset, askToRestore } from './restoring.js';
 
@@ -36,14 +37,14 @@ export class Origin {
     return this.isParentDeleted ? undefined : found;
   }
 
-  /** @param {Database} branch @param {(parent: Database) => void} action */
+  /** @param {Database} branch @param {(parent: Database) => unknown} action */
   withParent(branch, action) {
     return attempt(async () => {
       const parent = await this.findParent(branch);
       if (!parent) {
         throw new Refusal(t('parent_deleted', branch));
       }
-      action(parent);
+      await action(parent);
     });
   }
 
@@ -96,7 +97,7 @@ export class Origin {
         await attempt(() => deletePreview(preview));
       }
     };
-    const restore = () => this.withParent(preview, (parent) => point && askToRestore(parent, point, restored, discardView));
+    const restore = () => this.withParent(preview, async (parent) => point && askToRestore(parent, await byPointName(parent, point), restored, discardView));
     const keep = () => attempt(() => keepPreview(preview).then(() => this.host.load()));
     return html`${
       may('can_delete') && point && !this.isParentDeleted ? html`<button class="primary" @click=${restore}>${t('preview_restore', preview)}</button>` : nothing

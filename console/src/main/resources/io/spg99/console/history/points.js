@@ -18,6 +18,7 @@ import { expiryOf } from './retention.js';
  * @property {string} name
  * @property {string} state
  * @property {string | null} at
+ * @property {string | null} [lsn]
  * @property {string | null} expires_at
  * @property {number | null} stored_bytes
  * @property {boolean} [scheduled]
@@ -54,8 +55,7 @@ export class RestorePoints {
   /** @param {string} typed @returns {(Moment & {text: string, pointTime?: number}) | undefined} the moment of the point with this name */
   named(typed) {
     const point = this.points?.find(({ name, state }) => name === typed.trim() && state === 'ready');
-    const pointTime = point?.at ? Date.parse(point.at) : undefined;
-    return point && { at: point.name, pointTime, text: t('point_named', point) + (point.at ? `, ${localText(Date.parse(point.at))}` : '') };
+    return point && pointMoment(point);
   }
 
   /** @param {Moment} chosen @returns {string} a sentence that names the point nearest to its time, or nothing */
@@ -135,6 +135,26 @@ export class RestorePoints {
       ${this.problem ? html`<p class="problem">${why(this.problem)}</p>` : nothing}
     </section>`;
   }
+}
+
+/**
+ * Returns the moment by the name of a restore point that has its LSN, because only the name reaches beyond the retention.
+ *
+ * @param {import('../api/types.js').Database} database
+ * @param {Moment} chosen
+ * @returns {Promise<Moment & {text?: string}>}
+ */
+export async function byPointName(database, chosen) {
+  /** @type {{items: Point[]}} */
+  const { items } = await get(`${pathOf(database)}/restore-points`);
+  const point = items.find(({ lsn }) => lsn === chosen.at);
+  return point ? pointMoment(point) : chosen;
+}
+
+/** @param {Point} point */
+function pointMoment(point) {
+  const pointTime = point.at ? Date.parse(point.at) : undefined;
+  return { at: point.name, pointTime, text: t('point_named', point) + (pointTime ? `, ${localText(pointTime)}` : '') };
 }
 
 /** @param {Point} point */

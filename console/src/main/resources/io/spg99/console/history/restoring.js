@@ -3,7 +3,7 @@
 import { html, nothing } from 'lit-html';
 import { lossesView, runningView, stopsJobs } from '../activity/operation-texts.js';
 import { ApiError, get, patch, pathOf, post } from '../api/api.js';
-import { awaitEnd, settled } from '../api/outcome.js';
+import { awaitEnd, findRunning, settled } from '../api/outcome.js';
 import { may } from '../api/rights.js';
 import { count } from '../ui/format.js';
 import { ask, Refusal, say, why } from '../ui/ui.js';
@@ -98,7 +98,7 @@ function askToReplace(database, { word, view, fields, body, then }) {
         redraw();
       };
       showRunning();
-      const outcome = await restore(database, body(form), showRunning).finally(() => (isRunning = false));
+      const outcome = await restore(database, word, body(form), showRunning).finally(() => (isRunning = false));
       if (!outcome) {
         say(t('op_cancel_done'));
         return;
@@ -137,10 +137,11 @@ function showOutcome(done, database, losses) {
  * Returns the database when it has its new contents, and what it has lost. After a cancellation, it returns nothing.
  *
  * @param {Database} database
+ * @param {'restore' | 'reset'} kind
  * @param {object} body
  * @param {(operation?: string) => void} onAccepted
  */
-async function restore(database, body, onAccepted) {
+async function restore(database, kind, body, onAccepted) {
   /** @type {Database} */
   const before = await get(pathOf(database));
   if (before.id !== database.id) {
@@ -151,7 +152,14 @@ async function restore(database, body, onAccepted) {
     const isRefused = error instanceof ApiError && error.status >= 400 && error.status < 500;
     throw isRefused ? error : new Refusal(`${why(error)} ${t('restore_unknown')}`);
   };
-  const accepted = await post(`${pathOf(database)}/restore`, body).catch(explain);
+  const answer = post(`${pathOf(database)}/restore`, body);
+  const early = await findRunning(database, kind, answer);
+  onAccepted(early);
+  const accepted = await answer.catch(async (error) => {
+    // A cancellation before the answer makes that an error.
+    const record = early && (await get(`/v2/operations/${encodeURIComponent(early)}`).catch(() => undefined));
+    return record?.state === 'cancelled' ? { operation_id: early } : explain(error);
+  });
   onAccepted(accepted.operation_id);
   const record = await awaitEnd(accepted).catch(explain);
   if (record?.state === 'cancelled') {

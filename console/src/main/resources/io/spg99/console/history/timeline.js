@@ -60,7 +60,7 @@ export class Timeline {
     // A disabled button would lose the keyboard's focus.
     /** @param {string} text @param {unknown} isPossible @param {() => void} action */
     const tool = (text, isPossible, action) =>
-      html`<button class="quiet small" aria-disabled=${!isPossible} @click=${() => isPossible && action()}>${text}</button>`;
+      html`<button class="quiet small repeats" aria-disabled=${!isPossible} @click=${() => isPossible && action()}>${text}</button>`;
     return html`<div class="timeline" role="group" aria-label=${t('timeline')}>
       <div class="row">
         <div class="chips">

@@ -1,4 +1,4 @@
-// Creates, pauses, resumes and deletes scheduled jobs, with the functions of pg_cron.
+// Creates, edits, pauses, resumes and deletes scheduled jobs, with the functions of pg_cron.
 
 import { html, nothing } from 'lit-html';
 import { administer } from '../data/session.js';
@@ -11,7 +11,7 @@ const BECOME_OWNER = `SELECT set_config('role', pg_get_userbyid(extowner), true)
 
 const IS_TAKEN = 'SELECT jobid FROM cron.job WHERE jobname = $1::text AND username = current_user';
 
-/** @param {string} query @param {string[]} [params] */
+/** @param {string} query @param {(string | null)[]} [params] */
 const statement = (query, params) => ({ query: ownStatement(query), params });
 
 /** @param {string} path of the database @param {number} id @param {boolean} active */
@@ -34,17 +34,50 @@ export function askToUnschedule(path, job, then) {
   });
 }
 
+/** @param {string} zone @param {string} schedule @param {string} command @param {string} rights says with which the command runs */
+function fieldsView(zone, schedule, command, rights) {
+  return html`<label
+      >${t('job_schedule')}<input name="schedule" required value=${schedule} autocomplete="off" spellcheck="false" />
+      <small>${t('job_schedule_hint', { zone })}</small></label
+    >
+    <label>${t('job_command')}<textarea name="command" required spellcheck="false" .value=${command}></textarea><small>${rights}</small></label>`;
+}
+
+/** @param {string} path of the database @param {{id: number, name: string, role: string}} job @param {string} zone @param {() => void} then */
+export async function askToEdit(path, job, zone, then) {
+  const id = String(job.id);
+  // The list may be old, or have only the beginning of a long command.
+  const [row] = await administer(path, [statement(BECOME_OWNER), statement('SELECT schedule, command FROM cron.job WHERE jobid = $1::bigint', [id])]);
+  if (!row) {
+    throw new Refusal(t('job_deleted', job));
+  }
+  const [schedule, command] = row.map(String);
+  ask({
+    title: t('job_edit_title', job),
+    action: t('save'),
+    view: () => fieldsView(zone, schedule, command, t('job_runs_as', job)),
+    work: async (form) => {
+      // NULL keeps a value. A field turns every line end into a line feed.
+      const changed = Object.entries({ schedule, command }).map(([field, before]) => {
+        const typed = String(form.get(field));
+        return typed === before.replace(/\r\n?/g, '\n') ? null : typed;
+      });
+      if (changed.some(Boolean)) {
+        await administer(path, [statement(BECOME_OWNER), statement('SELECT cron.alter_job($1::bigint, $2::text, $3::text)', [id, ...changed])]);
+        say(t('saved'));
+      }
+      then();
+    },
+  });
+}
+
 /** @param {string} path of the database @param {{installed: boolean, time_zone: string}} cron @param {() => void} then */
 export function askToSchedule(path, { installed, time_zone: zone }, then) {
   ask({
     title: t('job_create'),
     action: t('create'),
     view: () => html`<label>${t('name')}<input name="name" required autofocus maxlength="63" autocomplete="off" spellcheck="false" /></label>
-      <label
-        >${t('job_schedule')}<input name="schedule" required value="0 3 * * *" autocomplete="off" spellcheck="false" />
-        <small>${t('job_schedule_hint', { zone })}</small></label
-      >
-      <label>${t('job_command')}<textarea name="command" required spellcheck="false"></textarea><small>${t('job_command_hint')}</small></label>
+      ${fieldsView(zone, '0 3 * * *', '', t('job_command_hint'))}
       ${installed ? nothing : html`<p>${t('job_installs')}</p>`}`,
     work: async (form) => {
       const [name, schedule, command] = ['name', 'schedule', 'command'].map((field) => String(form.get(field)));

@@ -6,7 +6,7 @@ import { isOwner, may } from '../api/rights.js';
 import { ago, count, milliseconds, moment } from '../ui/format.js';
 import { ask, attempt, emptyView, failedView, listView, loadingView, say, update } from '../ui/ui.js';
 import { hasText, t } from '../ui/words.js';
-import { askToSchedule, askToUnschedule, setActive } from './job-changes.js';
+import { askToEdit, askToSchedule, askToUnschedule, setActive } from './job-changes.js';
 import './words-jobs.js';
 
 /** @typedef {{id: number, status: string | null, message: string | null, started_at: string | null, ended_at: string | null}} Run */
@@ -123,7 +123,7 @@ export class JobsPage {
     return [
       html`${nameOf(job)}<small>${job.role}</small>`,
       html`<code class="schedule">${job.schedule}</code>`,
-      html`<code tabindex="0">${job.command}</code>`,
+      html`<code class="command" tabindex="0">${job.command}</code>`,
       job.active ? timeView(job.next_at) : html`<span class="tag">${t('job_inactive')}</span>`,
       run
         ? html`${statusView(run)} ${timeView(run.started_at)} ${run.status === 'failed' ? html`<code class="problem" lang="en" tabindex="0">${run.message}</code>` : nothing}`
@@ -143,7 +143,8 @@ export class JobsPage {
       say(t(job.active ? 'job_paused' : 'job_resumed', { name }));
       await this.read();
     };
-    const changes = html`${button(job.active ? 'job_pause' : 'job_resume', switchOver)}
+    const edit = () => askToEdit(this.path, { ...job, name }, this.page?.time_zone ?? '', () => this.read());
+    const changes = html`${button('job_edit', edit)} ${button(job.active ? 'job_pause' : 'job_resume', switchOver)}
       ${button('delete', async () => askToUnschedule(this.path, { id: job.id, name }, () => this.read()), 'bad')}`;
     return html`${job.last_run ? button('job_runs', () => this.showRuns(job)) : nothing} ${isOwner() ? changes : nothing}`;
   }

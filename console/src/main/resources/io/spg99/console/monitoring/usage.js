@@ -218,7 +218,7 @@ function listView(title, rows) {
 /** @param {Used} row */
 function nameView({ tenant, name, deleted_at: deleted }) {
   if (!name) {
-    return html`<a href="#/databases?search=${encodeURIComponent(`${tenant}/`)}">${tenant}</a>`;
+    return html`<a href="#/databases?tenant=${encodeURIComponent(tenant)}">${tenant}</a>`;
   }
   return deleted
     ? html`${tenant} / ${name} <span class="tag" title=${moment(deleted)}>${t('u_deleted')}</span>`

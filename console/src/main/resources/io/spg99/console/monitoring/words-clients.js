@@ -50,7 +50,7 @@ const CLIENT_WORDS = {
     restart_title: 'Restart {name}?',
     restart_hint: 'A new PostgreSQL server replaces the current one. Transactions that need more than a second fail, and committed data is kept.',
     restarted: '{name} gets a new server.',
-    stop_title: 'Stop {name} while it is in use?',
+    stop_title: 'Stop {tenant} / {name} while it is in use?',
     stop_hint:
       'Open transactions are rolled back, and running jobs fail. Sessions with locks or temporary tables end, and really unlogged tables lose their rows. The next statement wakes the database again.',
     restart_sessions: 'Sessions with locks or temporary tables end, and really unlogged tables lose their rows.',
@@ -102,7 +102,7 @@ const CLIENT_WORDS = {
     restart_title: 'Перезапустить {name}?',
     restart_hint: 'Текущий сервер PostgreSQL будет заменён новым. Транзакции, которым нужно больше секунды, прервутся. Зафиксированные данные сохранятся.',
     restarted: '{name} получает новый сервер.',
-    stop_title: 'Остановить {name}, хотя база используется?',
+    stop_title: 'Остановить {tenant} / {name}, хотя база используется?',
     stop_hint:
       'Открытые транзакции откатятся, а выполняемые задания прервутся. Сеансы с блокировками или временными таблицами завершатся, а действительно нежурналируемые таблицы потеряют строки. Следующий запрос снова разбудит базу.',
     restart_sessions: 'Сеансы с блокировками или временными таблицами завершатся, а действительно нежурналируемые таблицы потеряют строки.',

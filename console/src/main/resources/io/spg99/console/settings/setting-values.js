@@ -13,8 +13,16 @@ const GROUPS = ['compute', 'connections', 'limits', 'postgres', 'replication', '
 /** These come first in their groups, because the others depend on them or matter less. */
 const FIRST = ['size', 'autoscale', 'min_profile', 'max_profile', 'standby', 'replicas', 'jobs', 'preload_libraries', 'protected'];
 
-/** For these settings, null would change nothing. @type {Record<string, string | string[]>} */
-const EMPTY = { preload_libraries: [], point_schedule: 'none', labels: 'none' };
+/** What an empty field means. The API refuses any other empty field, whereas it would ignore null. @type {Record<string, string | string[]>} */
+const EMPTY = {
+  allowed_addresses: [],
+  labels: 'none',
+  max_storage_bytes: 'none',
+  max_wal_rate: 'none',
+  point_schedule: 'none',
+  preload_libraries: [],
+  replicas: '0',
+};
 
 /** @type {[string, number][]} */
 const UNITS = ['k', 'M', 'G', 'T'].flatMap((prefix, i) => [
@@ -79,7 +87,7 @@ export function defaultLimits(database, changes, largest) {
   return { min_profile: max !== DEFAULT && max < size ? max : size, max_profile: largest };
 }
 
-/** Returns a field's value as the API takes it. An empty field means none. @param {string} name @param {string | boolean} value */
+/** Returns a field's value as the API takes it. @param {string} name @param {string | boolean} value */
 export function sentValue(name, value) {
-  return value === '' ? (EMPTY[name] ?? null) : value;
+  return value === '' ? (EMPTY[name] ?? '') : value;
 }

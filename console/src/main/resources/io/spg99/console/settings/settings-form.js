@@ -2,19 +2,28 @@
 
 import { html, nothing } from 'lit-html';
 import { live as asTyped } from 'lit-html/directives/live.js';
-import { ApiError, get, patch, pathOf, serverTime } from '../api/api.js';
+import { ApiError, get, getTagged, patch, pathOf, serverTime } from '../api/api.js';
 import { may } from '../api/rights.js';
 import { parseExpiry } from '../history/moments.js';
 import { expiryOf, saveRetention, saveSchedule } from '../history/retention.js';
 import { moment } from '../ui/format.js';
 import { PROFILES, profileText } from '../ui/profiles.js';
-import { ask, failedView, loadingView, say, update, why } from '../ui/ui.js';
+import { ask, failedView, loadingView, Refusal, say, update, why } from '../ui/ui.js';
 import { hasText, t } from '../ui/words.js';
 import { DEFAULT, defaultLimits, fieldValue, grouped, sentValue } from './setting-values.js';
 import './words-settings.js';
 
 /** @typedef {import('../api/types.js').Database} Database */
 /** @typedef {import('../api/types.js').Setting} Setting */
+
+/** The bar with Save lies over the lower edge of the window, and grows with each change. @param {HTMLElement} field */
+function uncover(field) {
+  const bar = document.querySelector('.settings > footer')?.getBoundingClientRect();
+  const row = field.closest('.setting')?.getBoundingClientRect();
+  if (bar && row && row.bottom > bar.top) {
+    window.scrollBy(0, row.bottom - bar.top);
+  }
+}
 
 export class SettingsForm {
   /** @param {import('../api/types.js').Host} host */
@@ -31,6 +40,8 @@ export class SettingsForm {
     /** The tag of the settings that the user saw at the first change. */
     this.tag = '*';
     this.isSaving = false;
+    /** Whether a save for that tag has got no clear answer, so that it may have taken effect. */
+    this.isUnanswered = false;
     /** Why the last save has failed. */
     this.refusal = '';
   }
@@ -54,6 +65,7 @@ export class SettingsForm {
   onInput(database, setting, field) {
     if (this.changes.size === 0) {
       this.tag = this.host.tag;
+      this.isUnanswered = false;
     }
     const value = field.type === 'checkbox' ? field.checked : field.value;
     if (value === fieldValue(database, setting)) {
@@ -63,6 +75,7 @@ export class SettingsForm {
     }
     this.refusal = '';
     update();
+    requestAnimationFrame(() => uncover(field));
   }
 
   /** The buttons disappear with the changes, so the focus returns to a field that had one. */
@@ -124,23 +137,44 @@ export class SettingsForm {
   /** Fails if somebody else has changed the settings meanwhile. @param {object} settings @param {Map<string, string | boolean>} sent */
   async send(settings, sent) {
     try {
-      const { value, tag } = await patch(this.path, settings, this.tag);
-      this.returnFocus();
-      // The user may have typed more while the request was running.
-      this.changes = new Map([...this.changes].filter(([name, typed]) => typed !== sent.get(name)));
-      this.tag = tag;
-      this.host.show(value, tag);
-      // This also outdates a load that began before the change.
-      this.host.load();
-      say(t('saved'));
+      this.showSaved(await patch(this.path, settings, this.tag), sent);
     } catch (error) {
-      if (!(error instanceof ApiError && error.status === 412)) {
+      if (!(error instanceof ApiError) || (error.status >= 400 && error.status < 500 && error.status !== 412)) {
         throw error;
       }
-      await this.host.load();
-      this.discard();
-      say(t('changed_meanwhile'), true);
+      this.isUnanswered ||= error.status !== 412;
+      await this.findOutcome(error, sent);
     }
+  }
+
+  /** Reads the settings to learn what a save has done. @param {ApiError} error its answer @param {Map<string, string | boolean>} sent */
+  async findOutcome(error, sent) {
+    const now = await getTagged(this.path).catch(() => {
+      throw this.isUnanswered ? new Refusal(`${why(error)} ${t('save_unknown')}`) : error;
+    });
+    if (this.offered?.items.every((setting) => !sent.has(setting.name) || sent.get(setting.name) === fieldValue(now.value, setting))) {
+      this.showSaved(now, sent);
+    } else if (now.tag === this.tag) {
+      throw new Refusal(`${why(error)} ${t('save_missing')}`);
+    } else {
+      this.host.show(now.value, now.tag);
+      this.discard();
+      // The server writes a value in its own way, so only the user can tell whether it is theirs.
+      say(t(this.isUnanswered ? 'changed_unanswered' : 'changed_meanwhile'), true);
+    }
+  }
+
+  /** @param {{value: Database, tag: string}} saved @param {Map<string, string | boolean>} sent */
+  showSaved({ value, tag }, sent) {
+    this.returnFocus();
+    // The user may have typed more while the request was running.
+    this.changes = new Map([...this.changes].filter(([name, typed]) => typed !== sent.get(name)));
+    this.tag = tag;
+    this.isUnanswered = false;
+    this.host.show(value, tag);
+    // This also outdates a load that began before the change.
+    this.host.load();
+    say(t('saved'));
   }
 
   /** @param {(database: Database, groups: [string, Setting[]][]) => unknown} fieldsView */
@@ -203,12 +237,13 @@ export class SettingsForm {
     const { name } = setting;
     const value = this.changes.get(name) ?? fieldValue(database, setting);
     const expiry = name === 'expires_at' && (this.changes.has(name) ? parseExpiry(String(value), serverTime())?.at : database.expires_at);
+    const isProtected = this.changes.get('protected') ?? database.protected;
     return html`<div class="setting ${this.changes.has(name) ? 'changed' : ''}">
       <div>
         <label for="setting-${name}">${t(name)}</label>
         <small id="hint-${name}">
           ${hasText(`${name}_hint`) ? t(`${name}_hint`) : nothing}
-          ${expiry ? html`<b class="problem">${t('expires_at_is', { moment: moment(expiry) })}</b>` : nothing}
+          ${expiry ? html`<b class="problem">${t(isProtected ? 'expires_protected' : 'expires_at_is', { moment: moment(expiry) })}</b>` : nothing}
         </small>
       </div>
       ${this.fieldView(database, setting, value)}

@@ -90,6 +90,14 @@ export async function attempt(work) {
   }
 }
 
+/** It would repeat an action, or hit the button that has taken its place, such as Cancel. @param {MouseEvent} event */
+export function ignoreSecondClick(event) {
+  if (event.detail > 1 && /** @type {Element} */ (event.target).closest('button:not(.pages *, th *, .repeats)')) {
+    event.preventDefault();
+    event.stopPropagation();
+  }
+}
+
 export function messagesView() {
   return html`<div class="messages" role="status" aria-live="polite">
     ${messages.map((message) => html`<p class=${message.bad ? 'message bad' : 'message'}>${message.text}</p>`)}
@@ -100,18 +108,7 @@ export function messagesView() {
  * Shows a dialog until it is closed. One that has a form closes when that is sent and its work is done; if the work fails, it stays and
  * says why.
  *
- * While the work runs, the way out reads Cancel only if the work is `stoppable`. Otherwise it reads Close, and the work goes on.
- *
- * @param {object} parts
- * @param {string} parts.title
- * @param {() => unknown} parts.view
- * @param {string} [parts.action] text of the button that sends the form; without one there is only a way out, and any work begins at once
- * @param {() => string} [parts.dismiss] gives the text of the button that closes the dialog while no work runs
- * @param {boolean} [parts.dangerous]
- * @param {boolean} [parts.wide]
- * @param {boolean} [parts.stoppable] the work stops at its signal, and throws the signal's reason once it knows that it has changed nothing
- * @param {() => string} [parts.unsaved] gives a warning, if any, that the first Escape shows instead of closing the dialog
- * @param {(form: FormData, cancelled: AbortSignal) => Promise<void>} [parts.work] its signal tells that the user has closed the dialog
+ * @param {import('../api/types.js').Dialog} parts
  * @returns {() => void} draws it again; input in its form does that too
  */
 export function ask({ title, view, action, dismiss = () => t(action ? 'cancel' : 'done'), dangerous, wide = false, stoppable, unsaved, work }) {
@@ -222,10 +219,11 @@ export function recordedStateView(state) {
   return html`<span class="state ${state}" title=${state}><i aria-hidden="true"></i>${t(`s_${state}`)}</span>`;
 }
 
-/** Marks a preview, and a database that will be deleted. @param {import('../api/types.js').Database} database */
+/** Marks a preview, a protected database, and one that will be deleted. @param {import('../api/types.js').Database} database */
 export function branchTagsView(database) {
-  const expiry = database.expires_at;
+  const expiry = !database.protected && database.expires_at;
   return html`${isPreview(database) ? html`<small class="tag temporary">${t('preview')}</small>` : nothing}
+  ${database.protected ? html`<small class="tag" title=${t('protected')}>${t('is_protected')}</small>` : nothing}
   ${expiry ? html`<small class="tag" title=${moment(expiry)}>${t('expires_in', { when: ago(expiry) })}</small>` : nothing}`;
 }
 

@@ -175,6 +175,7 @@ export default {
   standby: 'Standby',
   shared_roles: 'Has the roles of the database postgres',
   protected: 'Protected from deletion and reset',
+  is_protected: 'protected',
   locale: 'Sort order',
   lc_ctype: 'Letters (LC_CTYPE)',
   labels: 'Labels',

@@ -174,6 +174,7 @@ export default {
   standby: 'Резервный сервер',
   shared_roles: 'Получает роли базы postgres',
   protected: 'Защита от удаления и сброса',
+  is_protected: 'защищена',
   locale: 'Порядок сортировки',
   lc_ctype: 'Буквы (LC_CTYPE)',
   labels: 'Метки',

@@ -3,20 +3,24 @@ package io.spg99.control.database;
 import io.spg99.catalog.access.TextVisibility;
 import io.spg99.catalog.database.DatabaseSearch;
 import io.spg99.catalog.database.DatabaseSearch.Order;
+import io.spg99.catalog.tenant.Tenant;
+import io.spg99.catalog.tenant.TenantRows;
 import io.spg99.control.http.ApiError;
 import io.spg99.control.http.ApiRequest;
 import io.spg99.control.http.Route;
+import io.spg99.control.rule.Refused;
 import io.spg99.lifecycle.database.DatabaseReply.Described;
 import io.spg99.lifecycle.database.Lifecycle;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 
 /** Lists the databases of all tenants that a key sees. */
-public record AllDatabasesRoutes(DatabaseSearch search, LiveViews live, DeletedDatabases deleted) {
+public record AllDatabasesRoutes(DatabaseSearch search, TenantRows tenants, LiveViews live, DeletedDatabases deleted) {
 
     private static final int SEARCH_LENGTH = 200;
     private static final String ORDERS = String.join(
@@ -30,6 +34,7 @@ public record AllDatabasesRoutes(DatabaseSearch search, LiveViews live, DeletedD
         return List.of(Route.get("/v2/dbs", this::list)
                 .query(
                         "search",
+                        DeletedDatabases.TENANT,
                         ApiRequest.LABEL,
                         "state",
                         "sort",
@@ -45,9 +50,23 @@ public record AllDatabasesRoutes(DatabaseSearch search, LiveViews live, DeletedD
             throw ApiError.parameter(
                     "search", "must be a part of a name, with at most " + SEARCH_LENGTH + " characters");
         }
-        if (request.flag(DeletedDatabases.DELETED)) {
-            return deleted.all(request, text);
-        }
+        // The Console shows a name as "tenant / database".
+        String part = text.replaceAll("\\s*/\\s*", "/");
+        return request.flag(DeletedDatabases.DELETED)
+                ? deleted.all(request, part)
+                : tenantId(request).thenCompose(tenantId -> list(request, tenantId, part));
+    }
+
+    private CompletionStage<Optional<String>> tenantId(ApiRequest request) {
+        return request.query(DeletedDatabases.TENANT)
+                .map(name -> tenants.find(name)
+                        .thenApply(found -> Optional.of(found.map(Tenant::id)
+                                .filter(request.key()::sees)
+                                .orElseThrow(Refused::noTenant))))
+                .orElseGet(() -> CompletableFuture.completedStage(request.key().tenantId()));
+    }
+
+    private CompletionStage<HttpResponse> list(ApiRequest request, Optional<String> tenantId, String text) {
         Optional<Lifecycle> state = TenantDatabases.state(request);
         ChangedSince changed = ChangedSince.of(request);
         String sort = request.query("sort").orElse(Order.NAME.word());
@@ -60,7 +79,7 @@ public record AllDatabasesRoutes(DatabaseSearch search, LiveViews live, DeletedD
                 .orElseThrow(() -> ApiError.parameter(
                         "sort", "must be one of " + ORDERS + ", with a leading minus for descending order"));
         DatabaseSearch.Question question = new DatabaseSearch.Question(
-                request.key().tenantId(),
+                tenantId,
                 text,
                 request.labels(),
                 state,

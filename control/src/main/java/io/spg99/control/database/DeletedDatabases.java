@@ -37,7 +37,7 @@ public record DeletedDatabases(
     static final String PURGE = "purge";
 
     private static final String NAME = "name";
-    private static final String TENANT = "tenant";
+    static final String TENANT = "tenant";
 
     /** Answers a tenant's list with {@code deleted=true}. The tenant itself may be deleted. */
     CompletionStage<HttpResponse> ofTenant(ApiRequest request) {
@@ -80,7 +80,8 @@ public record DeletedDatabases(
                 throw ApiError.parameter(other, "does not apply to deleted databases: leave it out");
             }
         }
-        Optional<String> tenant = Optional.ofNullable(request.path().get(TENANT));
+        Optional<String> tenant =
+                Optional.ofNullable(request.path().get(TENANT)).or(() -> request.query(TENANT));
         Optional<String> parent = request.query("parent")
                 .map(text -> FromField.reference(text)
                         .orElseThrow(() -> ApiError.parameter("parent", FromField.REFERENCE_RULE)))

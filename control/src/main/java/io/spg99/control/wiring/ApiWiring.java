@@ -237,7 +237,7 @@ final class ApiWiring {
         LoginRoles roles = new LoginRoles(jobs("new login"), settings.requestTimeout());
         return join(
                 new TenantRoutes(targets, catalog.tenants(), operations, settings, node.gatewayAddress()).routes(),
-                new AllDatabasesRoutes(catalog.search(), live, deleted).routes(),
+                new AllDatabasesRoutes(catalog.search(), catalog.tenants(), live, deleted).routes(),
                 databases.routes(),
                 new ErasureRoutes(erasures()).routes(),
                 new ClientRoutes(targets, catalog.sqlLogins(), gateways, new EndedSessions(catalog.logs())).routes(),

@@ -177,7 +177,18 @@ class RepeatedRequestsTest {
         assertEquals(id, byId.at("/items/0/id").asText());
         assertEquals(0, API.get("/v2/dbs?search=%25").json().path("total").asInt());
         assertEquals(6, API.get("/v2/dbs?&search=find&").json().path("total").asInt());
-        for (String bad : List.of("sort=colour", "state=asleep", "search=" + "a".repeat(201), "search=%00")) {
+        assertEquals(
+                3,
+                API.get("/v2/dbs?search=north%20/%20find").json().path("total").asInt());
+        assertEquals(3, API.get("/v2/dbs?tenant=north").json().path("total").asInt());
+        assertEquals(404, API.get("/v2/dbs?tenant=orth").status());
+        String southern = API.post("/v2/keys", "{\"name\": \"south\", \"tenant\": \"south\"}")
+                .json()
+                .path("secret")
+                .asText();
+        assertEquals(404, API.with(southern).get("/v2/dbs?tenant=north").status());
+        for (String bad :
+                List.of("tenant=%00", "sort=colour", "state=asleep", "search=" + "a".repeat(201), "search=%00")) {
             assertEquals(400, API.get("/v2/dbs?" + bad).status(), bad);
         }
     }

@@ -17,7 +17,8 @@ import java.util.Optional;
  * The record of one long operation, as {@code GET /v2/operations} shows it. {@link Operation} is the event of a request.
  *
  * @param database the name that the database had when the operation began
- * @param target what else it is about: a source, a build, a group, a size, a restore point, a table or a node
+ * @param target what else it is about: a source, a build, a group, a size, a restore point, a table or a node;
+ *     {@code undo} for a restore that undoes another one
  * @param progress what a running operation is doing, or waiting for
  * @param error why it has failed or was cancelled
  * @param losses what it has taken from the database or, while it runs, is about to take

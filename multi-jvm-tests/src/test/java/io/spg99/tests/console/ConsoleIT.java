@@ -195,7 +195,7 @@ class ConsoleIT {
         browser.see("dialog", "You can undelete it for 7 days");
         browser.write("dialog input[name=sure]", "sho");
         browser.click("dialog button", "Delete");
-        assertTrue(browser.shows("dialog", "Delete shop?"), "a wrong name deletes nothing");
+        assertTrue(browser.shows("dialog", "Delete demo / shop?"), "a wrong name deletes nothing");
         browser.write("dialog input[name=sure]", "shop");
         assertEquals(List.of(), browser.complaints());
         browser.click("dialog button", "Delete");

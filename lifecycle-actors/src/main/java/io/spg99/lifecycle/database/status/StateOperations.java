@@ -5,10 +5,12 @@ import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.database.Timelines;
 import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreStarted;
+import io.spg99.lifecycle.database.event.Replacement;
 import io.spg99.lifecycle.database.timeline.SealPlans;
 import io.spg99.lifecycle.database.timeline.TimelineFacts;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseSpec;
+import io.spg99.lifecycle.model.LocatedMoment;
 import io.spg99.lifecycle.model.Profile;
 import io.spg99.lifecycle.model.RestorePoint;
 import io.spg99.lifecycle.model.Upgraded;
@@ -66,7 +68,7 @@ final class StateOperations {
                     .withProgress(Optional.of(SEALING)));
         }
         if (timelines.restoring().isPresent()) {
-            LongOperation restore = restore(spec, timelines.restoring().get());
+            LongOperation restore = restore(database, timelines.restoring().get());
             return Optional.of(restore.withProgress(Optional.of(progress(database, restore.kind()))));
         }
         if (database.lifecycle() != Lifecycle.CREATING) {
@@ -129,13 +131,23 @@ final class StateOperations {
                 .withProgress(Optional.of("storing the moment"));
     }
 
-    private static LongOperation restore(DatabaseSpec spec, RestoreStarted restore) {
+    private static LongOperation restore(Existing database, RestoreStarted restore) {
+        DatabaseSpec spec = database.spec();
         Copy from = restore.wanted();
         Kind kind = Kind.valueOf(HistoryAction.of(from, spec.databaseId()).name());
         Optional<String> target = from.build()
                 .or(() -> from.groupMove().map(move -> move.to().toString()))
-                .or(() -> Optional.of(from.source().databaseName()).filter(source -> kind == Kind.RESET));
+                .or(() -> Optional.of(from.source().databaseName()).filter(source -> kind == Kind.RESET))
+                .or(() -> Optional.of("undo").filter(_ -> isUndo(database, from.source())));
         return LongOperation.of(restore.timelineId(), kind, spec, target, restore.at());
+    }
+
+    /** An undo is a restore to the LSN at which an earlier restore, reset or upgrade has left a timeline. */
+    private static boolean isUndo(Existing database, LocatedMoment moment) {
+        return moment.at().isEmpty()
+                && database.timelines().former().stream()
+                        .filter(former -> former.replacement().kind() != Replacement.Kind.MOVE)
+                        .anyMatch(former -> former.end().equals(moment.limit()));
     }
 
     private static Optional<LongOperation> handoff(Existing database, Instant now) {

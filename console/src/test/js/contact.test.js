@@ -3,7 +3,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { checkContact, contact, isLost, onContactChange } from './api/contact.js';
-import { poll } from './api/polling.js';
 
 const READY = { ready: true, roles: {}, status: 'ready', problems: [] };
 
@@ -84,19 +83,4 @@ fromReady('a hidden tab checks once a minute', async () => {
   document.hidden = true;
   await checkWith(refuse);
   assert.deepEqual(delays(), [60_000]);
-});
-
-fromReady('a hidden tab loads its page again only when it is shown', async () => {
-  timers.clear();
-  let loads = 0;
-  const stop = poll(async () => void loads++, 1000);
-  await new Promise(setImmediate);
-  document.hidden = true;
-  fire();
-  assert.deepEqual([loads, delays()], [1, []]);
-  document.hidden = false;
-  document.dispatchEvent(new Event('visibilitychange'));
-  stop();
-  await new Promise(setImmediate);
-  assert.deepEqual([loads, delays()], [2, []]);
 });

@@ -2,12 +2,14 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { hasRoutineReason, mergeRecords, newest, openJobProblem, reasonWords, rowsOf, withoutRepeatedJobEvents } from './activity/activity-rows.js';
+import { pageOf } from './activity/activity-pages.js';
+import { hasRoutineReason, newest, openJobProblem, reasonWords, rowsOf, withoutRepeatedJobEvents } from './activity/activity-rows.js';
 import { awaitEnd, mayCancel } from './api/outcome.js';
 import { may, setHolder } from './api/rights.js';
 
 globalThis.localStorage = { getItem: () => 'en' };
 const { hasText, t } = await import('./ui/words.js');
+await import('./activity/words-activity.js');
 
 const at = (second) => new Date(second * 1000).toISOString();
 const record = (id, second, state = 'succeeded') => ({ id, state, started_at: at(second) });
@@ -28,17 +30,34 @@ test('the row of an operation has its request, and an operation needs no event',
   assert.deepEqual(rows[1].requests, [request]);
 });
 
-test('the rows end where a list has older items, but a running operation is always shown', () => {
-  const events = [event('ready', 8), event('booting', 4)];
-  const records = [record('new', 6), record('old', 2), record('drain', 1, 'running')];
-  assert.deepEqual(names(rowsOf(events, records, { events: true })), ['ready', 'new', 'booting', 'drain']);
-  assert.deepEqual(names(rowsOf(events, records.slice(0, 1), { records: true })), ['ready', 'new']);
+test('a page ends where a list goes on, but a running operation is always shown', () => {
+  const events = [event('ready', 8, { id: 3 }), event('booting', 4, { id: 2 }), event('stopped', 3, { id: 1 })];
+  const records = [record('new', 6), record('drain', 1, 'running')];
+  const { items, next } = pageOf(events, records, { offset: 0 }, 2);
+  assert.deepEqual([names(items), next], [['ready', 'new', 'booting', 'drain'], { before: 2, offset: 1 }]);
   assert.deepEqual(names(newest(rowsOf(events, records), 1)), ['ready', 'drain']);
 });
 
-test('a fresh record replaces the known one', () => {
-  const fresh = [record('b', 2), record('a', 1, 'failed')];
-  assert.deepEqual(mergeRecords([record('a', 1, 'running')], fresh), fresh);
+test('the pages have each event and record once, and none is empty, also with equal and wrong times', () => {
+  let state = Number(process.env.SEED ?? 1) % 2147483646 || 1;
+  const random = (below) => {
+    state = (Math.abs(state) * 48271) % 2147483647;
+    return state % below;
+  };
+  const seconds = () => Array.from({ length: random(13) }, () => 1 + random(9)).sort((one, other) => other - one);
+  for (let round = 0; round < 2000; round++) {
+    const events = seconds().map((second, i) => event(`e${i}`, random(10) ? second : 1 + random(9), { id: 99 - i }));
+    const records = seconds().map((second, i) => record(`r${i}`, second));
+    const seen = [];
+    for (let cursor = { offset: 0 }; cursor;) {
+      const older = events.filter(({ id }) => id < (cursor.before ?? 100));
+      const page = pageOf(older.slice(0, 4), records.slice(cursor.offset, cursor.offset + 4), cursor, 3);
+      assert.ok(page.items.length > 0 || events.length + records.length === 0);
+      seen.push(...names(page.items));
+      cursor = page.next;
+    }
+    assert.deepEqual(seen.sort(), names(rowsOf(events, records)).sort());
+  }
 });
 
 test('only a handoff to another size is said to change the profile', () => {

@@ -28,6 +28,7 @@ class ModulesTest {
                 "history.test.js",
                 "import.test.js",
                 "kept.test.js",
+                "loader.test.js",
                 "misfits.test.js",
                 "operations.test.js",
                 "plans.test.js",

@@ -4,6 +4,7 @@ import static io.spg99.catalog.sql.Queries.batch;
 import static io.spg99.catalog.sql.Queries.update;
 
 import io.spg99.catalog.sql.CatalogSql;
+import io.spg99.catalog.sql.RowPage;
 import io.spg99.compute.log.PlatformStatements;
 import io.spg99.compute.statement.StatementFigures;
 import java.sql.ResultSet;
@@ -11,6 +12,7 @@ import java.sql.SQLException;
 import java.time.Clock;
 import java.time.Instant;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.UnaryOperator;
@@ -44,16 +46,35 @@ public final class StatementRows {
 
     private static final String TOTALS = """
             SELECT query_id, text, calls, total_ms, max_ms, rows, blocks_read, blocks_hit, first_at, last_at
-            FROM catalog.statement WHERE database_id = ? AND (? OR %s)
-            ORDER BY total_ms DESC, query_id LIMIT ?""".formatted(OF_CLIENT);
+            FROM catalog.statement WHERE database_id = ? AND (? OR %s)""".formatted(OF_CLIENT);
 
     private static final String WITHIN = """
             SELECT query_id, text, p.calls, p.total_ms, max_ms, p.rows, p.blocks_read, p.blocks_hit, first_at, last_at
             FROM (SELECT database_id, query_id, sum(calls) AS calls, sum(total_ms) AS total_ms, sum(rows) AS rows,
                     sum(blocks_read) AS blocks_read, sum(blocks_hit) AS blocks_hit
                 FROM catalog.statement_step WHERE database_id = ? AND at >= ? AND at < ? GROUP BY 1, 2) p
-            JOIN catalog.statement USING (database_id, query_id) WHERE ? OR %s
-            ORDER BY p.total_ms DESC, query_id LIMIT ?""".formatted(OF_CLIENT);
+            JOIN catalog.statement USING (database_id, query_id) WHERE ? OR %s""".formatted(OF_CLIENT);
+
+    /** The figure whose largest values come first. */
+    public enum Order {
+        TOTAL_MS,
+        MEAN_MS,
+        MAX_MS,
+        CALLS,
+        ROWS,
+        BLOCKS_READ;
+
+        public String word() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+
+        private String expression() {
+            return this == MEAN_MS ? "total_ms / greatest(calls, 1)" : word();
+        }
+    }
+
+    /** @param ofPlatform whether to include the platform's own statements */
+    public record Question(boolean ofPlatform, Order order, int limit, long offset) {}
 
     /** @param until the end of the period, exclusive */
     public record Period(Instant since, Instant until) {}
@@ -97,10 +118,21 @@ public final class StatementRows {
         });
     }
 
-    /** @param ofPlatform whether to include the platform's own statements */
-    public CompletionStage<List<Row>> totals(String databaseId, boolean ofPlatform, int limit) {
+    public CompletionStage<RowPage<Row>> totals(String databaseId, Question question) {
+        return page(databaseId, TOTALS, question, databaseId, question.ofPlatform(), PlatformStatements.IN_STATISTICS);
+    }
+
+    private CompletionStage<RowPage<Row>> page(String databaseId, String select, Question question, Object... values) {
+        String from = " FROM (" + select + ") found";
+        String sorted = "SELECT *" + from + " ORDER BY " + question.order().expression() + " DESC, query_id";
         return sql.ofDatabase(databaseId)
-                .query(TOTALS, StatementRows::row, databaseId, ofPlatform, PlatformStatements.IN_STATISTICS, limit);
+                .page(
+                        sorted,
+                        "SELECT count(*)" + from,
+                        StatementRows::row,
+                        question.limit(),
+                        question.offset(),
+                        values);
     }
 
     /** Widens a period to whole steps, and cuts off what is not kept and what has not happened yet. */
@@ -114,11 +146,11 @@ public final class StatementRows {
     }
 
     /** Like {@link #totals}, but only the figures of a {@link #period} count. The maximum is still that of all time. */
-    public CompletionStage<List<Row>> within(String databaseId, Period period, boolean ofPlatform, int limit) {
+    public CompletionStage<RowPage<Row>> within(String databaseId, Period period, Question question) {
         Object[] values = {
-            databaseId, period.since(), period.until(), ofPlatform, PlatformStatements.IN_STATISTICS, limit
+            databaseId, period.since(), period.until(), question.ofPlatform(), PlatformStatements.IN_STATISTICS
         };
-        return sql.ofDatabase(databaseId).query(WITHIN, StatementRows::row, values);
+        return page(databaseId, WITHIN, question, values);
     }
 
     private static Row row(ResultSet row) throws SQLException {

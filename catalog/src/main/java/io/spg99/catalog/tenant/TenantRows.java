@@ -96,6 +96,20 @@ public final class TenantRows {
                                 : Tallies.amount(connection, Tallies.TENANTS)));
     }
 
+    /** Lists the tenants whose names contain a text in any case. Short names come first, so an exact match does. */
+    public CompletionStage<RowPage<Tenant>> search(Optional<String> only, String text, int limit, long offset) {
+        String select = SELECT + " AND strpos(lower(name), lower(?)) > 0 AND ? IN (id, '')";
+        return sql.ofTenant(only.orElse(""))
+                .page(
+                        select + " ORDER BY length(name), name",
+                        "SELECT count(*) FROM (" + select + ") found",
+                        TenantRows::tenant,
+                        limit,
+                        offset,
+                        text,
+                        only.orElse(""));
+    }
+
     /** Finds a tenant by its name, or else by its ID. */
     public CompletionStage<Optional<Tenant>> find(String nameOrId) {
         String select = SELECT + " AND (name = ? OR id = ?) ORDER BY (name = ?) DESC LIMIT 1";

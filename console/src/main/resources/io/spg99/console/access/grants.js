@@ -28,10 +28,10 @@ function claimsIn(text) {
   return Object.fromEntries(claims);
 }
 
-/** @param {() => void} created */
-export async function askToCreateGrant(created) {
-  /** @type {[{items: {name: string, identifying_claims?: string[]}[]}, RightsFields]} */
-  const [providers, rights] = await Promise.all([get('/v2/providers'), RightsFields.load(true)]);
+export async function askToCreateGrant() {
+  /** @type {{items: {name: string, identifying_claims?: string[]}[]}} */
+  const providers = await get('/v2/providers');
+  const rights = new RightsFields(true);
   if (providers.items.length === 0) {
     throw new Refusal(t('no_providers'));
   }
@@ -43,6 +43,7 @@ export async function askToCreateGrant(created) {
   ask({
     title: t('create_grant'),
     action: t('create'),
+    loader: rights.tenant,
     view: () => html`<label>${t('name')}<input name="name" required autocomplete="off" spellcheck="false" autofocus /></label>
       <label
         >${t('provider')}<select name="provider" @input=${(/** @type {Event} */ event) => (chosen = inputValue(event))}>
@@ -59,13 +60,12 @@ export async function askToCreateGrant(created) {
       const [name, provider, claims, lifetime] = ['name', 'provider', 'claims', 'key_lifetime'].map((field) => String(form.get(field)).trim());
       await post('/v2/grants', { name, provider, claims: claimsIn(claims), key_lifetime: lifetime || undefined, ...rights.values(form) });
       say(t('grant_created', { name }));
-      created();
     },
   });
 }
 
-/** @param {Grant} grant @param {() => void} deleted */
-export function askToDeleteGrant(grant, deleted) {
+/** @param {Grant} grant */
+export function askToDeleteGrant(grant) {
   ask({
     title: t('delete_grant', grant),
     action: t('delete'),
@@ -74,7 +74,6 @@ export function askToDeleteGrant(grant, deleted) {
     work: async () => {
       await remove(`/v2/grants/${encodeURIComponent(grant.name)}`);
       say(t('grant_deleted', grant));
-      deleted();
     },
   });
 }

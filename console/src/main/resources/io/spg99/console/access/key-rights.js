@@ -1,10 +1,10 @@
 // The rights of a key or a grant: their texts, and the fields that choose them.
 
 import { html, nothing } from 'lit-html';
-import { get } from '../api/api.js';
 import { holder, PERMISSIONS } from '../api/rights.js';
 import { byKey, valueOf as inputValue } from '../ui/ui.js';
 import { t } from '../ui/words.js';
+import { TenantChoice } from './tenant-choice.js';
 import './words-access.js';
 
 /** @typedef {import('../api/types.js').Rights} Rights */
@@ -54,9 +54,9 @@ export function rightsText(rights) {
 
 /** A dialog draws itself again after each input, which shows the fields that depend on a choice. */
 export class RightsFields {
-  /** @param {string[]} tenants @param {boolean} isGrant a grant is always limited */
-  constructor(tenants, isGrant) {
-    this.tenants = tenants;
+  /** @param {boolean} isGrant a grant is always limited */
+  constructor(isGrant) {
+    this.tenant = new TenantChoice();
     this.accesses = isGrant ? ['read', 'owner', 'role', 'none'] : ['', 'read', 'owner', 'role', 'none'];
     this.isGrant = isGrant;
     this.scope = isGrant ? 'tenant' : 'account';
@@ -65,31 +65,17 @@ export class RightsFields {
     this.sql = this.accesses[0];
   }
 
-  /** @param {boolean} isGrant */
-  static async load(isGrant) {
-    /** @type {{items: {name: string}[]}} */
-    const { items } = await get('/v2/tenants?limit=500').catch(() => ({ items: [] }));
-    return new RightsFields(
-      items.map(({ name }) => name),
-      isGrant,
-    );
-  }
-
   view() {
     const { scope } = this;
     // A grant admits people whom nobody names one by one, so the form chooses no tenant for it.
-    const tenants = this.isGrant ? ['', ...this.tenants] : this.tenants;
+    const tenantView = () => this.tenant.view(!this.isGrant);
     const scopes = ['account', 'tenant', 'branches', ...(holder().scope === 'global' ? ['global'] : [])];
     return html`<label
         >${t('scope')}<select name="scope" @input=${(/** @type {Event} */ event) => (this.scope = inputValue(event))}>
           ${scopes.map((word) => html`<option value=${word} ?selected=${word === scope}>${t(`sc_${word}`)}</option>`)}
         </select></label
       >
-      ${
-        scope === 'tenant' || scope === 'branches'
-          ? html`<label>${t('tenant')}<select name="tenant" required>${tenants.map((name) => html`<option>${name}</option>`)}</select></label>`
-          : nothing
-      }
+      ${scope === 'tenant' || scope === 'branches' ? tenantView() : nothing}
       ${
         scope === 'branches'
           ? html`<label>${t('key_parent')}<input name="database" required autocomplete="off" spellcheck="false" /><small>${t('key_parent_hint')}</small></label>`

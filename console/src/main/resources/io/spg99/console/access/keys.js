@@ -5,36 +5,23 @@ import { get, post, remove, serverTime } from '../api/api.js';
 import { ago, moment } from '../ui/format.js';
 import { limitsText, permissionsText, personView, RightsFields, scopeText } from './key-rights.js';
 import { holder, mayCreateKeys, mayRevokeKeys } from '../api/rights.js';
-import { ask, byKey, copyButton, failedView, loadingView, say, update, valueOf as inputValue } from '../ui/ui.js';
+import { PagedList } from '../ui/paged-list.js';
+import { ask, byKey, copyButton, say, valueOf as inputValue } from '../ui/ui.js';
 import { t } from '../ui/words.js';
 import './words-access.js';
 
 /** @typedef {import('../api/types.js').Key} Key */
 
-const SHOWN = 500;
-
 export class KeysPage {
-  constructor() {
-    /** @type {{items: Key[]} | undefined} */
-    this.found = undefined;
-    /** @type {unknown} */
-    this.problem = undefined;
-  }
+  /** @type {PagedList<{items: Key[], total: number}>} */
+  keys = new PagedList((page) => get(`/v2/keys?${page}`));
 
   open() {
-    this.load();
+    this.keys.open();
   }
 
-  close() {}
-
-  async load() {
-    try {
-      this.found = await get(`/v2/keys?limit=${SHOWN}`);
-      this.problem = undefined;
-    } catch (error) {
-      this.problem = error;
-    }
-    update();
+  close() {
+    this.keys.close();
   }
 
   view() {
@@ -42,8 +29,8 @@ export class KeysPage {
         <h1>${t('keys')}</h1>
         ${mayCreateKeys() ? html`<button class="primary" @click=${() => this.create()}>${t('create_key')}</button>` : nothing}
       </header>
-      ${this.found
-        ? html`<table class="list">
+      ${this.keys.view(
+        ({ items }) => html`<table class="list">
             <thead>
               <tr>
                 <th>${t('name')}</th><th>${t('scope')}</th><th>${t('permissions')}</th>
@@ -51,12 +38,10 @@ export class KeysPage {
               </tr>
             </thead>
             <tbody>
-              ${byKey(this.found.items, ({ id }) => id, (key) => this.rowView(key))}
+              ${byKey(items, ({ id }) => id, (key) => this.rowView(key))}
             </tbody>
-          </table>`
-        : this.problem
-          ? failedView(this.problem, () => this.load())
-          : loadingView()}`;
+          </table>`,
+      )}`;
   }
 
   /** @param {Key} key */
@@ -75,11 +60,12 @@ export class KeysPage {
     </tr>`;
   }
 
-  async create() {
-    const rights = await RightsFields.load(false);
+  create() {
+    const rights = new RightsFields(false);
     ask({
       title: t('create_key'),
       action: t('create'),
+      loader: rights.tenant,
       view: () => html`<label>${t('name')}<input name="name" required maxlength="200" autocomplete="off" autofocus /><small>${t('key_name_hint')}</small></label>
         ${rights.view()}
         <label>${t('expires')}<input name="expires_at" type="datetime-local" @input=${(/** @type {Event} */ event) => (rights.expires = inputValue(event) !== '')} /><small>${t('expires_hint')}</small></label>`,
@@ -90,7 +76,6 @@ export class KeysPage {
           ...rights.values(form),
           expires_at: until ? new Date(String(until)).toISOString() : undefined,
         });
-        this.load();
         ask({
           title: t('new_key'),
           view: () => html`<p>${t('new_key_hint')}</p>
@@ -110,7 +95,6 @@ export class KeysPage {
       work: async () => {
         await remove(`/v2/keys/${key.id}`);
         say(t('revoked', key));
-        this.load();
       },
     });
   }

@@ -1,17 +1,21 @@
-// Temporary logins: the dialog that creates one, and the list of a database's logins.
+// The dialogs for a temporary login and for a branch's new password, and the list of a database's temporary logins.
 
 import { html, nothing } from 'lit-html';
-import { post, remove } from '../api/api.js';
+import { get, pathOf, post, remove } from '../api/api.js';
 import { holder, isOwner, mayRunSql } from '../api/rights.js';
 import { ago, duration, moment } from '../ui/format.js';
 import { PagedList } from '../ui/paged-list.js';
 import { ask, listView, say } from '../ui/ui.js';
 import { t } from '../ui/words.js';
 import { sqlText } from './key-rights.js';
+import './words-access.js';
 
 /** @typedef {{id: string, user: string, sql: string, key_name: string, person?: string | null, expires_at: string}} Login */
 
 const LIFETIMES = ['1h', '8h', '1d', '7d', '30d'];
+
+/** A login ends without an event. */
+const REFRESH_MS = 5000;
 
 const HEADINGS = ['login_holder', 'sql_access', 'expires', 'actions'];
 
@@ -31,22 +35,40 @@ export function askForLogin(path, created) {
   });
 }
 
+/** @param {import('../api/types.js').Database} branch @param {(credentials: import('../api/types.js').DatabaseCredentials) => void} rotated */
+export function askToRotate(branch, rotated) {
+  ask({
+    title: t('rotate_question', branch),
+    action: t('rotate'),
+    dangerous: true,
+    view: () => html`<p>${t('rotate_hint')}</p>`,
+    work: async () => {
+      rotated(await post(`${pathOf(branch)}/credentials/rotate`));
+      say(t('rotated', branch));
+    },
+  });
+}
+
 export class LoginList {
-  /** @param {string} path of the database @param {() => void} revoked */
-  constructor(path, revoked) {
-    /** @type {PagedList<Login>} */
-    this.list = new PagedList(`${path}/logins`);
-    this.revoked = revoked;
+  /** @param {string} path of the database */
+  constructor(path) {
+    this.path = `${path}/logins`;
+    /** @type {PagedList<{items: Login[], total: number}>} */
+    this.list = new PagedList((page) => get(`${this.path}?${page}`), { everyMs: () => REFRESH_MS });
   }
 
-  load() {
+  open() {
     if (mayRunSql()) {
-      this.list.load();
+      this.list.open();
     }
   }
 
+  close() {
+    this.list.close();
+  }
+
   view() {
-    if (!this.list.page?.total) {
+    if (!this.list.value?.total && !this.list.problem) {
       return nothing;
     }
     /** @param {Login[]} logins */
@@ -56,7 +78,7 @@ export class LoginList {
         logins.map((login) => this.row(login)),
         logins.map(({ id }) => id),
       );
-    return html`<section class="access logins"><h2>${t('temporary_logins')}</h2>${this.list.view(loginsView)}</section>`;
+    return html`<section class="access logins"><h2>${t('temporary_logins')}</h2>${this.list.view(({ items }) => loginsView(items))}</section>`;
   }
 
   /** @param {Login} login */
@@ -77,9 +99,8 @@ export class LoginList {
       dangerous: true,
       view: () => html`<p>${t('revoke_login_hint')}</p>`,
       work: async () => {
-        await remove(`${this.list.path}/${id}`);
+        await remove(`${this.path}/${id}`);
         say(t('revoked', { name: user }));
-        this.revoked();
       },
     });
   }

@@ -1,8 +1,7 @@
 // The page People: who has access through a sign-in, and the grants that give it.
 
 import { html, nothing } from 'lit-html';
-import { remove } from '../api/api.js';
-import { poll } from '../api/polling.js';
+import { get, remove } from '../api/api.js';
 import { holder, mayCreateKeys, mayDeleteGrants, mayRevokeKeys } from '../api/rights.js';
 import { ago, count, duration, moment } from '../ui/format.js';
 import { PagedList } from '../ui/paged-list.js';
@@ -29,38 +28,34 @@ function latest(times) {
 }
 
 export class PeoplePage {
-  constructor() {
-    /** @type {PagedList<Person>} */
-    this.people = new PagedList('/v2/people');
-    /** @type {PagedList<Grant>} */
-    this.grants = new PagedList('/v2/grants');
-  }
+  /** @type {PagedList<{items: Person[], total: number}>} */
+  people = new PagedList((page) => get(`/v2/people?${page}`), { everyMs: () => REFRESH_MS });
+  /** @type {PagedList<{items: Grant[], total: number}>} */
+  grants = new PagedList((page) => get(`/v2/grants?${page}`));
 
   open() {
-    this.stop = poll(() => this.load(), REFRESH_MS);
+    this.people.open();
+    this.grants.open();
   }
 
   close() {
-    this.stop?.();
-  }
-
-  async load() {
-    await Promise.all([this.people.load(), this.grants.load()]);
+    this.people.close();
+    this.grants.close();
   }
 
   view() {
-    const create = () => attempt(() => askToCreateGrant(() => this.load()));
+    const create = () => attempt(askToCreateGrant);
     return html`<header class="title">
         <h1>${t('people')}</h1>
         ${mayDeleteGrants() && mayCreateKeys() ? html`<button class="primary" @click=${create}>${t('create_grant')}</button>` : nothing}
       </header>
       <section class="access people">
         <h2>${t('signed_in_now')}</h2>
-        ${this.people.view((people) => this.peopleView(people))}
+        ${this.people.view(({ items }) => this.peopleView(items))}
       </section>
       <section class="access grants">
         <h2>${t('grants')}</h2>
-        ${this.grants.view((grants) => this.grantsView(grants))}
+        ${this.grants.view(({ items }) => this.grantsView(items))}
       </section>`;
   }
 
@@ -101,7 +96,6 @@ export class PeoplePage {
       view: () => html`<p>${t('end_access_hint')}</p><p><b>${t('end_access_provider')}</b></p>`,
       work: async () => {
         say(t('access_ended', await remove(`/v2/people/${encodeURIComponent(person)}`)));
-        this.load();
       },
     });
   }
@@ -119,7 +113,7 @@ export class PeoplePage {
 
   /** @param {Grant} grant */
   grantRow(grant) {
-    const askToDelete = () => askToDeleteGrant(grant, () => this.load());
+    const askToDelete = () => askToDeleteGrant(grant);
     return [
       grant.name,
       html`${claimsView(grant)}<small>${grant.provider}</small>${grant.too_wide ? html`<small class="problem">${t('grant_too_wide')}</small>` : nothing}`,

@@ -8,19 +8,25 @@ import { mayWrite } from '../api/rights.js';
 import { newPassword, PASSWORD, verifierOf } from './scram.js';
 import { administer, checkName, readCatalog, wakeView } from '../data/session.js';
 import { ownStatement, quoted } from '../data/statements.js';
-import { ask, attempt, copyButton, failedView, listView, Refusal, say, update } from '../ui/ui.js';
+import { PagedList } from '../ui/paged-list.js';
+import { ask, attempt, copyButton, listView, loadedView, Refusal, say } from '../ui/ui.js';
 import { t } from '../ui/words.js';
+import './words-access.js';
 import './words-roles.js';
 
 /** @typedef {{name: string, canLogin: boolean, isOwner: boolean, mayChange: boolean, memberOf: string[]}} Role */
 /** @typedef {{shared_roles: string[], shared: boolean, other_databases: string[], other_database_count: number, drop_is_shared: boolean}} Sharing */
+/** @typedef {{roles: Role[], total: number, ownerName: string, shared: Set<string>, owner: import('./connect.js').Access}} Found */
 
-const MAX_LISTED = 1000;
+const LISTED = `FROM pg_roles r WHERE r.rolname !~ '^(pg|spg99)_' AND NOT r.rolsuper`;
 
 const ROLES = `SELECT r.rolname AS name, r.rolcanlogin AS "canLogin", r.rolname = session_user AS "isOwner",
     pg_has_role(r.oid, 'MEMBER WITH ADMIN OPTION') AS "mayChange",
     (SELECT coalesce(json_agg(DISTINCT pg_get_userbyid(m.roleid)), '[]') FROM pg_auth_members m WHERE m.member = r.oid AND r.rolname <> session_user) AS "memberOf"
-  FROM pg_roles r WHERE r.rolname !~ '^(pg|spg99)_' AND NOT r.rolsuper ORDER BY 3 DESC, 1 LIMIT ${MAX_LISTED}`;
+  ${LISTED} ORDER BY 3 DESC, 1 LIMIT $1::int OFFSET $2::int`;
+
+/** The user of a temporary login is not the owner's name. */
+const SUMMARY = `SELECT count(*)::int AS total, session_user::text AS "ownerName" ${LISTED}`;
 
 /** What a role owns in this database, and how many policies name it. */
 const HOLDINGS = `SELECT count(*) FILTER (WHERE deptype = 'o')::int AS objects, count(*) FILTER (WHERE deptype = 'r')::int AS policies
@@ -73,28 +79,26 @@ export class RolesPage {
   constructor(tenant, name) {
     this.path = pathOf({ tenant, name });
     this.name = name;
-    /** @type {{roles: Role[], shared: Set<string>, owner: import('./connect.js').Access} | undefined} */
-    this.found = undefined;
-    /** @type {unknown} */
-    this.problem = undefined;
+    this.list = new PagedList((page) => this.read(page), { onlyAfter: /\/sql$/ });
   }
 
-  async open() {
-    try {
-      const [[roles], credentials, sharing] = await Promise.all([
-        readCatalog(this.path, [{ query: ROLES }]),
-        get(`${this.path}/credentials`),
-        this.sharingOf(),
-      ]);
-      this.found = { roles, shared: new Set(sharing.shared_roles), owner: access(credentials, this.name, false) };
-      this.problem = undefined;
-    } catch (error) {
-      this.problem = error;
-    }
-    update();
+  open() {
+    this.list.open();
   }
 
-  close() {}
+  close() {
+    this.list.close();
+  }
+
+  /** @param {URLSearchParams} page @returns {Promise<Found>} */
+  async read(page) {
+    const [[roles, [summary]], credentials, sharing] = await Promise.all([
+      readCatalog(this.path, [{ query: ROLES, params: [page.get('limit'), page.get('offset')] }, { query: SUMMARY }]),
+      get(`${this.path}/credentials`),
+      this.sharingOf(),
+    ]);
+    return { roles, ...summary, shared: new Set(sharing.shared_roles), owner: access(credentials, this.name, false) };
+  }
 
   /** @param {import('../api/types.js').Statement[]} statements */
   change(statements) {
@@ -121,7 +125,6 @@ export class RolesPage {
         checkName(name);
         const grants = RIGHTS[rights].map((role) => ({ query: `GRANT ${role} TO ${quoted(name)}` }));
         await this.change([{ query: `CREATE ROLE ${quoted(name)} LOGIN` }, ...grants, ...(await setPassword(name, password))]);
-        this.open();
         this.showDsn(name, password);
       },
     });
@@ -155,7 +158,6 @@ export class RolesPage {
       work: async () => {
         await this.change([{ query: `ALTER ROLE ${quoted(name)} ${canLogin ? 'NOLOGIN' : 'LOGIN'}` }]);
         say(t(`${word}_done`, { name }));
-        await this.open();
       },
     });
   }
@@ -177,16 +179,13 @@ export class RolesPage {
       work: async () => {
         await this.change(statements.map((query) => ({ query })));
         say(t('role_drop_done', { name }));
-        await this.open();
       },
     });
   }
 
   /** @param {string} name of a role @param {string} [password] known only just after it was set */
   showDsn(name, password) {
-    const owner = this.found?.owner;
-    // The user of a temporary login is not the owner's name.
-    const ownerName = this.found?.roles.find((role) => role.isOwner)?.name;
+    const { owner, ownerName } = this.list.answer ?? {};
     if (owner) {
       const isOwner = name === ownerName;
       const dsn = plainUrl(isOwner ? owner : { ...owner, user: `${name}.${ownerName}`, password: password ?? 'PASSWORD' });
@@ -199,13 +198,12 @@ export class RolesPage {
   }
 
   view() {
-    if (this.problem) {
-      return failedView(this.problem, () => this.open());
-    }
-    if (!this.found) {
-      return wakeView(true);
-    }
-    const { roles, shared } = this.found;
+    return loadedView(this.list, (found) => this.rolesView(found), () => wakeView(true));
+  }
+
+  /** @param {Found & {offset: number}} found */
+  rolesView(found) {
+    const { roles, shared } = found;
     const rows = roles.map((role) => [
       html`${role.name} ${role.isOwner ? html`<small class="tag">${t('role_owner')}</small>` : nothing}
         ${shared.has(role.name) ? html`<small class="tag">${t('role_shared')}</small>` : nothing}`,
@@ -216,7 +214,7 @@ export class RolesPage {
     const create = html`<button class="primary" @click=${() => attempt(() => this.askToCreate())}>${t('role_create')}</button>`;
     return html`<div class="row">${wakeView(false)}${mayWrite() ? create : nothing}</div>
       <div class="roles">${listView(['name', 'role_login', 'role_member_of', 'actions'], rows, roles.map(({ name }) => name))}</div>
-      ${roles.length === MAX_LISTED ? html`<p class="hint">${t('roles_cut', { count: count(MAX_LISTED) })}</p>` : nothing}`;
+      ${this.list.pagesView(found)}`;
   }
 
   /** @param {Role} role */

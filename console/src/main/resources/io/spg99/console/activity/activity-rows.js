@@ -22,10 +22,9 @@ const ROUTINE = /^((timeline )?created|timeline restored|a client is waiting|(a 
  *
  * @param {Happening[]} events newest first
  * @param {Operation[]} records newest first
- * @param {{events?: boolean, records?: boolean}} [hasOlder] The rows end where such a list ends, so that they have no gap.
  * @returns {Row[]}
  */
-export function rowsOf(events, records, hasOlder = {}) {
+export function rowsOf(events, records) {
   const byId = new Map(records.map((operation) => [operation.id, { at: operation.started_at, operation, requests: /** @type {Happening[]} */ ([]) }]));
   /** @type {Row[]} */
   const rows = [...byId.values()];
@@ -37,9 +36,7 @@ export function rowsOf(events, records, hasOlder = {}) {
       row.requests.push(event);
     }
   }
-  const ends = [hasOlder.events && events.at(-1)?.at, hasOlder.records && records.at(-1)?.started_at];
-  const end = Math.max(...ends.map((time) => (time ? Date.parse(time) : 0)));
-  return rows.filter((row) => Date.parse(row.at) >= end || isRunning(row)).sort((one, other) => Date.parse(other.at) - Date.parse(one.at));
+  return rows.sort((one, other) => Date.parse(other.at) - Date.parse(one.at));
 }
 
 /** Returns the first rows, and the running operations among the others. @param {Row[]} rows @param {number} count */
@@ -63,14 +60,8 @@ export function openJobProblem(events) {
 }
 
 /** @param {Row} row */
-function isRunning(row) {
+export function isRunning(row) {
   return 'operation' in row && row.operation.state === 'running';
-}
-
-/** Returns both lists as one, newest first, with the fresh version of each record. @param {Operation[]} known @param {Operation[]} fresh */
-export function mergeRecords(known, fresh) {
-  const byId = new Map([...known, ...fresh].map((record) => [record.id, record]));
-  return [...byId.values()].sort((one, other) => Date.parse(other.started_at) - Date.parse(one.started_at));
 }
 
 /** @param {Happening} event */

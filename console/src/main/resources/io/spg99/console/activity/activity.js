@@ -1,16 +1,22 @@
 // What happened, newest first; it grows by itself.
 
-import { html, nothing } from 'lit-html';
-import { Feed } from './feed.js';
+import { html } from 'lit-html';
+import { CursorList } from '../ui/cursor-list.js';
+import { PAGE_ROWS } from '../ui/paged-list.js';
+import { feedOptions, readFeed } from './feed.js';
 import { happeningView } from './happenings.js';
-import { emptyView, failedView, loadingView, update } from '../ui/ui.js';
+import { emptyView } from '../ui/ui.js';
 import { t } from '../ui/words.js';
+import { pageOf } from './activity-pages.js';
 import './words-activity.js';
 
 export class ActivityPage {
-  constructor() {
-    this.feed = new Feed({ kind: 'operation' });
-  }
+  /** @type {import('./feed.js').Filter} */
+  filter = { kind: 'operation' };
+  feed = new CursorList(async (cursor = { offset: 0 }) => {
+    const { events, records } = await readFeed(this.filter, cursor);
+    return pageOf(events, records, cursor, PAGE_ROWS);
+  }, feedOptions(this.filter));
 
   open() {
     this.feed.open();
@@ -21,28 +27,23 @@ export class ActivityPage {
   }
 
   toggle() {
-    this.feed.close();
-    this.feed = new Feed(this.feed.filter.kind ? {} : { kind: 'operation' });
-    this.feed.open();
-    update();
+    if (this.filter.kind) {
+      delete this.filter.kind;
+    } else {
+      this.filter.kind = 'operation';
+    }
+    this.feed.reset();
   }
 
   view() {
-    const { feed } = this;
-    const rows = feed.rows();
     return html`<header class="title">
         <h1>${t('activity')}</h1>
-        <label class="check"><input type="checkbox" .checked=${!!feed.filter.kind} @change=${() => this.toggle()} />${t('only_operations')}</label>
+        <label class="check"><input type="checkbox" .checked=${!!this.filter.kind} @change=${() => this.toggle()} />${t('only_operations')}</label>
       </header>
-      ${!rows
-        ? feed.problem
-          ? failedView(feed.problem, () => feed.load())
-          : loadingView()
-        : rows.length === 0
+      ${this.feed.view(({ items }) =>
+        items.length === 0
           ? emptyView(t('nothing_happened'), '')
-          : html`<section class="card">
-              <ol class="happenings">${rows.map((row) => happeningView(row, true))}</ol>
-              ${feed.canLoadOlder() ? html`<button class="quiet" @click=${() => feed.load(true)}>${t('older')}</button>` : nothing}
-            </section>`}`;
+          : html`<section class="card"><ol class="happenings">${items.map((row) => happeningView(row, true))}</ol></section>`,
+      )}`;
   }
 }

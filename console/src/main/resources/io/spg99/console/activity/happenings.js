@@ -20,9 +20,13 @@ const TIME = /^\d{4}-\d\d-\d\dT/;
 /** @type {typeof import('./operation-texts.js') | undefined} */
 let operationTexts;
 
-/** Call this before showing a record. The first page loads without these texts. */
-export async function loadOperationTexts() {
-  operationTexts ??= await import('./operation-texts.js');
+/** Call this before showing rows. The first page loads without most of their texts. @param {import('./activity-rows.js').Row[]} rows */
+export async function loadTexts(rows) {
+  /** @param {Happening} event */
+  const isCommon = ({ kind, operation, source }) => kind === 'state' || (hasText(`o_${operation}`) && !source);
+  if (!rows.every((row) => 'event' in row && isCommon(row.event))) {
+    [operationTexts] = await Promise.all([import('./operation-texts.js'), import('./words-activity.js')]);
+  }
 }
 
 /**

@@ -32,10 +32,18 @@ export function onLoggedOut(listener) {
   loggedOut = listener;
 }
 
+/** @type {(path: string) => void} */
+let changed = () => {};
+
+/** @param {(path: string) => void} listener called after each request that may have changed something, also one that has failed */
+export function onChange(listener) {
+  changed = listener;
+}
+
 /**
  * @param {string} method
  * @param {string} path
- * @param {unknown} [body]
+ * @param {any} [body]
  * @param {Record<string, string>} [headers]
  * @param {AbortSignal} [signal]
  * @returns {Promise<Response>}
@@ -52,6 +60,10 @@ async function send(method, path, body, headers, signal) {
     });
   } catch {
     throw new ApiError(0, '');
+  } finally {
+    if (method !== 'GET' && path.startsWith('/v2/') && !body?.read_only) {
+      changed(path);
+    }
   }
   if (response.ok) {
     const difference = Date.parse(response.headers.get('Date') ?? '') - Date.now();

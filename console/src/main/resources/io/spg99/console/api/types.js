@@ -327,7 +327,7 @@
  * @property {string} query
  */
 
-/** @typedef {{awake: boolean, running: RunningQuery[], running_total: number, since?: string | null, until?: string | null, items: QueryStatistics[]}} Queries */
+/** @typedef {{awake: boolean, running: RunningQuery[], running_total: number, since?: string | null, until?: string | null, items: QueryStatistics[], total: number}} Queries */
 
 /**
  * @typedef {object} AwakeCause
@@ -465,6 +465,7 @@
  * @property {() => string} [dismiss] gives the text of the button that closes the dialog while no work runs
  * @property {boolean} [dangerous]
  * @property {boolean} [wide]
+ * @property {import('./loader.js').Loader<any>} [loader] is open as long as the dialog
  * @property {boolean} [stoppable] the work stops at its signal, and throws the signal's reason once it knows that it has changed nothing
  * @property {() => string} [unsaved] gives a warning, if any, that the first Escape shows instead of closing the dialog
  * @property {(form: FormData, cancelled: AbortSignal) => Promise<void>} [work] its signal tells that the user has closed the dialog
@@ -492,8 +493,7 @@
  * @property {Database | undefined} database
  * @property {string} tag of its settings
  * @property {number | undefined} branches how many it has
- * @property {() => Promise<void>} load
- * @property {(database: Database, tag: string) => void} show takes a newer record
+ * @property {import('./loader.js').Loader<{value: Database, tag: string}>} record loads it
  */
 
 export {};

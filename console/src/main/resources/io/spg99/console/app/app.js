@@ -74,7 +74,7 @@ function pageFor() {
     case 'confirm-login':
       return new LaterPage(async () => new (await withStyle('access/confirm-login.css', import('../access/confirm-login.js'))).ConfirmLoginPage(first === 'confirm-login' ? tenant : undefined));
     case 'usage':
-      return new LaterPage(async () => new (await withStyle('monitoring/usage.css', import('../monitoring/usage.js'))).UsagePage(query));
+      return new LaterPage(async () => new (await withStyle('monitoring/metrics.css', import('../monitoring/usage.js'))).UsagePage(query));
     case 'cluster':
       return new LaterPage(async () => new (await withStyle('cluster/cluster.css', import('../cluster/cluster-page.js'))).ClusterPage());
     case 'page_reads':

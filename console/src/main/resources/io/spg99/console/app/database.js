@@ -2,11 +2,13 @@
 
 import { html, nothing } from 'lit-html';
 import { ApiError, get, getTagged, pathOf } from '../api/api.js';
+import { isLost } from '../api/contact.js';
 import * as live from '../api/live.js';
+import { Loader } from '../api/loader.js';
 import { may } from '../api/rights.js';
 import { askToRestart, branch, canRestart, canStop, canWake, stop, wake } from '../databases/actions.js';
 import { withStyle } from '../ui/later.js';
-import { attempt, branchTagsView, closeDialogs, emptyView, failedView, loadingView, update } from '../ui/ui.js';
+import { attempt, branchTagsView, closeDialogs, emptyView, failedView, loadingView, update, why } from '../ui/ui.js';
 import { t } from '../ui/words.js';
 import { PARTS, tabsView } from './tabs.js';
 
@@ -16,11 +18,11 @@ const REFRESH_MS = 5000;
 
 const RESTORING_MS = 1000;
 
-/** While nobody looks, or it sleeps and nothing has happened to it since the last time. */
+/** While the database sleeps. */
 const CALM_MS = 30_000;
 
-/** A burst of new branches is counted once. */
-const COUNT_MS = 1000;
+/** These tabs show the database's record, so a failure to load it replaces them. */
+const SHOW_RECORD = ['overview', 'history', 'settings', 'replication'];
 
 /** These tabs read the database's contents once, so they are opened again after a restore or an import. */
 const SHOW_CONTENTS = ['tables', 'roles', 'extensions', 'jobs'];
@@ -43,22 +45,21 @@ export class DatabasePage {
     this.database = known?.database;
     /** The tag of that record's settings. @type {string} */
     this.tag = known?.tag ?? '*';
-    /** The number of its own branches. @type {number | undefined} */
-    this.branches = known?.branches;
-    /** @type {unknown} */
-    this.problem = undefined;
+    this.record = new Loader(() => getTagged(this.path), {
+      everyMs: (found) => (found?.value.restoring ? RESTORING_MS : found?.value.state === 'stopped' ? CALM_MS : REFRESH_MS),
+      concerns: (event) => this.isOwn(event),
+      loaded: ({ value, tag }) => this.take(value, tag),
+    });
+    /** @type {Loader<number>} */
+    this.branchCount = new Loader(async () => (await get(`/v2/tenants/${encodeURIComponent(tenant)}/dbs?limit=1&parent=${this.database?.id}`)).total, {
+      concerns: (event) => event.tenant === tenant && [event.from, event.to].some((state) => state === 'creating' || state === 'deleted'),
+    });
+    this.branchCount.answer = known?.branches;
     /** Of a branch, once its module is loaded. @type {import('../history/origin.js').Origin | undefined} */
     this.origin = undefined;
     /** Loaded for an unfinished import. @type {typeof import('../databases/moving-in.js') | undefined} */
     this.movingIn = undefined;
-    this.asked = 0;
     this.isOpen = false;
-    /** Something that the next answer may not tell yet. */
-    this.happened = false;
-    /** @type {ReturnType<typeof setTimeout> | undefined} */
-    this.soon = undefined;
-    /** @type {ReturnType<typeof setTimeout> | undefined} */
-    this.countSoon = undefined;
     this.partName = Object.hasOwn(PARTS, part) ? part : 'overview';
     /** It is opened once the database is known, because what the user types belongs to its ID. @type {import('../api/types.js').Page | undefined} */
     this.part = undefined;
@@ -75,10 +76,15 @@ export class DatabasePage {
     this.part.open();
   }
 
+  get branches() {
+    return this.branchCount.value;
+  }
+
   open() {
     this.isOpen = true;
-    this.load().then(() => this.countBranches());
+    this.record.open();
     if (this.database) {
+      this.branchCount.open();
       this.openPart();
     }
     this.loadOrigin();
@@ -88,11 +94,12 @@ export class DatabasePage {
   close() {
     this.isOpen = false;
     this.part?.close();
-    clearTimeout(this.soon);
-    clearTimeout(this.countSoon);
+    this.record.close();
+    this.branchCount.close();
+    this.origin?.close();
     this.unfollow?.();
     const { path, database, tag, branches } = this;
-    last = this.problem ? undefined : { path, database, tag, branches };
+    last = this.record.problem ? undefined : { path, database, tag, branches };
   }
 
   search() {
@@ -104,50 +111,20 @@ export class DatabasePage {
   }
 
   /** @param {import('../api/types.js').Happening} event */
-  onEvent(event) {
-    if (event.kind === live.MISSED) {
-      this.load().then(() => this.countBranches());
-      return;
-    }
-    if (event.tenant === this.tenant && [event.from, event.to].some((state) => state === 'creating' || state === 'deleted')) {
-      this.countSoon ??= setTimeout(() => this.countBranches(), COUNT_MS);
-    }
-    if (event.tenant !== this.tenant || event.name !== this.name) {
-      return;
-    }
-    this.happened = true;
-    if (this.database && event.to) {
-      // Shown at once; the rest follows with the answer.
-      this.database = { ...this.database, [event.kind]: event.to };
-    }
-    update();
-    this.load();
+  isOwn({ tenant, name }) {
+    return tenant === this.tenant && name === this.name;
   }
 
-  async load() {
-    clearTimeout(this.soon);
-    const mine = ++this.asked;
-    try {
-      const { value, tag } = await getTagged(this.path);
-      if (mine !== this.asked && this.database) {
-        return;
-      }
-      this.show(value, tag);
-      this.problem = undefined;
-    } catch (error) {
-      this.problem = error;
-    }
-    if (this.isOpen) {
-      clearTimeout(this.soon);
-      const calm = document.hidden || (this.database?.state === 'stopped' && !this.happened);
-      this.happened = false;
-      this.soon = setTimeout(() => this.load(), this.database?.restoring ? RESTORING_MS : calm ? CALM_MS : REFRESH_MS);
+  /** A new state is shown at once, and the rest follows with the record. @param {import('../api/types.js').Happening} event */
+  onEvent(event) {
+    if (this.isOwn(event) && this.database && event.kind.endsWith('state')) {
+      this.database = { ...this.database, [event.kind]: event.to };
       update();
     }
   }
 
   /** @param {Database} database @param {string} tag */
-  show(database, tag) {
+  take(database, tag) {
     const isOther = this.id !== database.id;
     const isReplaced = !!this.database && (this.database.timeline_id !== database.timeline_id || (!!this.database.import && !database.import));
     this.database = database;
@@ -158,7 +135,11 @@ export class DatabasePage {
     if (isOther && this.part) {
       // The open dialogs were meant for the database that had this name before.
       closeDialogs();
-      this.origin = this.branches = undefined;
+      this.origin?.close();
+      this.origin = this.branchCount.answer = undefined;
+    }
+    if (isOther) {
+      this.branchCount.open();
     }
     if (isOther || (isReplaced && SHOW_CONTENTS.includes(this.partName))) {
       this.openPart();
@@ -168,15 +149,6 @@ export class DatabasePage {
     this.loadMovingIn();
   }
 
-  async countBranches() {
-    this.countSoon = undefined;
-    if (this.database && this.isOpen) {
-      const found = await get(`/v2/tenants/${encodeURIComponent(this.tenant)}/dbs?limit=1&parent=${this.database.id}`).catch(() => undefined);
-      this.branches = found?.total ?? this.branches;
-      update();
-    }
-  }
-
   async loadMovingIn() {
     if (this.database?.import && !this.movingIn) {
       this.movingIn = await import('../databases/moving-in.js').catch(() => undefined);
@@ -184,24 +156,27 @@ export class DatabasePage {
     }
   }
 
-  /** A failure needs no message: the next load tries again, and each action looks for the parent itself. */
+  /** A failure needs no message: the next load tries again. */
   async loadOrigin() {
-    const module = this.database?.parent && (await import('../history/origin.js').catch(() => undefined));
-    if (module && this.database && !this.origin) {
-      this.origin = new module.Origin(this);
-      this.origin.findParent(this.database).catch(() => {});
+    const module = this.database?.parent && (await withStyle('history/history.css', import('../history/origin.js')).catch(() => undefined));
+    if (module && this.database && this.isOpen && !this.origin) {
+      this.origin = new module.Origin(this.database);
+      this.origin.open();
       update();
     }
   }
 
   view() {
-    if (this.problem instanceof ApiError && this.problem.status === 404) {
+    const { problem } = this.record;
+    if (problem instanceof ApiError && problem.status === 404) {
       return html`<h1 class="unseen">${this.name}</h1>${emptyView(t('gone'), html`<a href="#/databases">${t('back')}</a>`)}`;
     }
+    const failure = problem && !(this.database && isLost()) ? failedView(problem, () => this.record.retry()) : undefined;
     if (!this.database) {
-      return this.problem ? failedView(this.problem, () => this.load()) : loadingView();
+      return failure ?? loadingView();
     }
-    const database = this.database;
+    const database = failure ? { ...this.database, state: 'unknown' } : this.database;
+    const content = failure && SHOW_RECORD.includes(this.partName) ? failure : this.part?.view();
     const switchBranch = () =>
       attempt(async () => (await withStyle('history/history.css', import('../history/branches.js'))).askToSwitch(database, this.partName));
     return html`<header class="title">
@@ -217,6 +192,7 @@ export class DatabasePage {
       ${database.parent ? this.origin?.view(database) : nothing}
       ${database.import && database.state !== 'deleting' ? this.movingIn?.unfinishedView(database, database.import) : nothing}
       ${database.restoring ? html`<p class="card restoring" role="status">${t('restoring_now')}</p>` : nothing}
-      ${tabsView(database, this.partName)} ${this.part?.view()}`;
+      ${tabsView(database, this.partName)} ${content}
+      ${failure && content !== failure ? html`<p class="problem" role="status">${why(problem)}</p>` : nothing}`;
   }
 }

@@ -1,11 +1,11 @@
 // The audit log: who changed what, newest first.
 
 import { html, nothing } from 'lit-html';
-import { get } from '../api/api.js';
 import { platform } from '../api/rights.js';
 import { periodOf, periodView } from '../monitoring/period.js';
+import { CursorList, pageById } from '../ui/cursor-list.js';
 import { count, moment } from '../ui/format.js';
-import { byKey, emptyView, failedView, listView, loadingView, update } from '../ui/ui.js';
+import { byKey, emptyView, listView } from '../ui/ui.js';
 import { hasText, t, WORDS } from '../ui/words.js';
 import './words-audit.js';
 import '../settings/words-settings.js';
@@ -31,8 +31,6 @@ import '../settings/words-settings.js';
  * @property {number} count
  */
 
-const PAGE_SIZE = 100;
-
 /** These fields carry SQL, whose commands the entry names. */
 const CARRIERS = ['query', 'queries', 'script', 'params'];
 
@@ -44,47 +42,18 @@ const HEADINGS = ['audit_action', 'audit_object', 'api_key', 'audit_origin', 'au
 export class AuditPage {
   /** @param {URLSearchParams} query can name a person */
   constructor(query) {
-    /** @type {Entry[] | undefined} */
-    this.entries = undefined;
-    /** @type {unknown} */
-    this.problem = undefined;
-    /** The next page begins below this ID. @type {number | null} */
-    this.next = null;
     this.person = query.get('person') ?? '';
     this.filter = new URLSearchParams(this.person ? { person: this.person } : {});
-    /** Counts the requests, so that a late answer to an earlier filter is ignored. */
-    this.requests = 0;
+    /** @type {CursorList<{items: Entry[]}>} */
+    this.entries = new CursorList((cursor) => pageById('/v2/audit', this.filter, 'before', cursor));
   }
 
   open() {
-    this.load();
+    this.entries.open();
   }
 
-  close() {}
-
-  /** @param {number | null} [before] without it, the first page replaces all entries */
-  async load(before) {
-    const request = ++this.requests;
-    const query = new URLSearchParams(this.filter);
-    query.set('limit', String(PAGE_SIZE));
-    if (before) {
-      query.set('before', String(before));
-    }
-    const earlier = before ? (this.entries ?? []) : [];
-    try {
-      /** @type {{items: Entry[], next_before: number | null}} */
-      const page = await get(`/v2/audit?${query}`);
-      if (request === this.requests) {
-        this.entries = [...earlier, ...page.items];
-        this.next = page.next_before;
-        this.problem = undefined;
-      }
-    } catch (error) {
-      if (request === this.requests) {
-        this.problem = error;
-      }
-    }
-    update();
+  close() {
+    this.entries.close();
   }
 
   /** @param {Event} event */
@@ -102,7 +71,7 @@ export class AuditPage {
     if (form.get('person')) {
       this.filter.set('person', String(form.get('person')).trim());
     }
-    this.load();
+    this.entries.reset();
   }
 
   view() {
@@ -122,27 +91,18 @@ export class AuditPage {
         ${periodView()}
         <button class="quiet" type="submit">${t('search')}</button>
       </form>
-      ${this.entriesView()}`;
+      ${this.entries.view(({ items }) => entriesView(items))}`;
   }
 
   personView() {
     const label = t('audit_filter_person');
     return html`<input name="person" value=${this.person} placeholder=${label} aria-label=${label} autocomplete="off" spellcheck="false" />`;
   }
+}
 
-  entriesView() {
-    if (this.problem) {
-      return failedView(this.problem, () => this.load());
-    }
-    if (!this.entries) {
-      return loadingView();
-    }
-    if (this.entries.length === 0) {
-      return emptyView(t('audit_none'), '');
-    }
-    return html`<div class="audit">${listView(HEADINGS, this.entries.map(cells))}</div>
-      ${this.next ? html`<button class="quiet" @click=${() => this.load(this.next)}>${t('older')}</button>` : nothing}`;
-  }
+/** @param {Entry[]} entries */
+function entriesView(entries) {
+  return entries.length === 0 ? emptyView(t('audit_none'), '') : html`<div class="audit">${listView(HEADINGS, entries.map(cells))}</div>`;
 }
 
 /** The name of an action has two words or more, as no other text of this page has. */

@@ -4,84 +4,74 @@ import { html, nothing } from 'lit-html';
 import { repeat } from 'lit-html/directives/repeat.js';
 import { get } from '../api/api.js';
 import { contact, isLost } from '../api/contact.js';
-import { poll } from '../api/polling.js';
+import { Loader } from '../api/loader.js';
 import { milliseconds, size } from '../ui/format.js';
 import { problemTitle } from '../ui/notice.js';
-import { failedView, listView, loadingView, update, why } from '../ui/ui.js';
+import { PagedList } from '../ui/paged-list.js';
+import { listView, loadedView } from '../ui/ui.js';
 import { hasText, language, t } from '../ui/words.js';
-import { damageView, loadDamage } from './damage.js';
+import { damageView } from './damage.js';
 import { groupsView, loadGroups } from './groups.js';
 import { machineView, nodeStateView, roomView, timeView } from './machines.js';
 import { ProblemNames } from './problem-names.js';
 import './words-cluster.js';
+import '../ui/words-problems.js';
 
 /** @typedef {import('../api/types.js').Cluster} Cluster */
 /** @typedef {import('../api/types.js').ClusterNode} ClusterNode */
 /** @typedef {import('../api/types.js').Problem} Problem */
+/** @typedef {{cluster: Cluster, nodes: ClusterNode[], groups: import('./groups.js').Group[], loadedAt: number}} Found */
 
 const REFRESH_MS = 3000;
 
 /** A request can wait for long while the catalog is away. States of this age are no longer shown. */
 const STALE_MS = 15_000;
 
+/** @returns {Promise<Found>} */
+async function readCluster() {
+  const [cluster, { items: nodes }, groups] = await Promise.all([get('/v2/cluster'), get('/v2/nodes'), loadGroups()]);
+  return { cluster, nodes, groups, loadedAt: performance.now() };
+}
+
 export class ClusterPage {
-  constructor() {
-    /** @type {{cluster: Cluster, nodes: ClusterNode[]} | undefined} */
-    this.found = undefined;
-    /** Why the latest load failed. @type {unknown} */
-    this.failure = undefined;
-    /** @type {import('./damage.js').Integrity[]} */
-    this.damage = [];
-    /** @type {import('./groups.js').Group[]} */
-    this.groups = [];
-    this.names = new ProblemNames();
-    this.asked = 0;
-    this.loadedAt = 0;
-  }
+  names = new ProblemNames();
+  cluster = new Loader(readCluster, {
+    everyMs: () => REFRESH_MS,
+    loaded: ({ cluster }) => {
+      this.names.load(cluster.problems);
+      this.hasDamage = cluster.problems.some(({ kind }) => kind === 'damage');
+      this.damage.refresh();
+    },
+  });
+  hasDamage = false;
+  /** @type {PagedList<{items: import('./damage.js').Integrity[], total: number}>} */
+  damage = new PagedList(async (page) => (this.hasDamage ? get(`/v2/damage?${page}`) : { items: [], total: 0 }));
 
   open() {
-    this.stop = poll(() => this.load(), REFRESH_MS);
+    this.cluster.open();
+    this.damage.open();
   }
 
   close() {
-    this.stop?.();
-  }
-
-  async load() {
-    const mine = ++this.asked;
-    try {
-      const [cluster, { items }, groups] = await Promise.all([get('/v2/cluster'), get('/v2/nodes'), loadGroups()]);
-      this.names.load(cluster.problems);
-      const damage = await loadDamage(cluster.problems);
-      if (mine === this.asked) {
-        this.damage = damage;
-        this.groups = groups;
-        this.found = { cluster, nodes: items };
-        this.loadedAt = performance.now();
-        this.failure = undefined;
-      }
-    } catch (error) {
-      this.failure = mine === this.asked ? error : this.failure;
-    }
-    update();
+    this.cluster.close();
+    this.damage.close();
   }
 
   view() {
-    const { found, failure } = this;
-    const isStale = !!failure || contact.status === 'unreachable' || performance.now() - this.loadedAt > STALE_MS;
+    const { value: found, problem } = this.cluster;
+    const isStale = !found || !!problem || contact.status === 'unreachable' || performance.now() - found.loadedAt > STALE_MS;
     // The health needs no catalog, so it still names the problems when the API cannot check a key.
     const summary = found && !isStale && !isLost() ? found.cluster : contact.health;
     return html`<div class="cluster">
       <header class="title"><h1>${t('cluster')}</h1>${nodeStateView(summary?.status ?? 'unknown')}</header>
       ${summary ? problemsView(summary, this.names) : nothing}
-      ${damageView(this.damage)}
-      ${found && failure && !isLost() ? html`<p class="problem" role="alert">${why(failure)}</p>` : nothing}
-      ${found ? this.partsView(found, isStale) : failure ? failedView(failure, () => this.load()) : loadingView()}
+      ${found && this.hasDamage ? this.damage.view(({ items }) => damageView(items)) : nothing}
+      ${loadedView(this.cluster, (parts) => this.partsView(parts, isStale))}
     </div>`;
   }
 
-  /** @param {{cluster: Cluster, nodes: ClusterNode[]}} found @param {boolean} isStale */
-  partsView({ cluster, nodes }, isStale) {
+  /** @param {Found} found @param {boolean} isStale */
+  partsView({ cluster, nodes, groups }, isStale) {
     const sorted = nodes.toSorted((one, other) => one.name.localeCompare(other.name, 'en', { numeric: true }));
     /** @param {ClusterNode} node */
     const cardView = (node) =>
@@ -90,12 +80,11 @@ export class ClusterPage {
         problems: isStale ? [] : cluster.problems.filter((problem) => problem.node === node.name),
         isStale,
         isAlone: !nodes.some((other) => other !== node && other.roles.includes('compute')),
-        changed: () => this.load(),
       });
     return html`<h2>${t('machines')}</h2>
       ${cluster.room && !isStale ? roomView(cluster.room) : nothing}
       <div class="machines">${repeat(sorted, ({ name }) => name, cardView)}</div>
-      ${groupsView(this.groups, isStale)}
+      ${groupsView(groups, isStale)}
       ${storageView(cluster, isStale)}`;
   }
 }

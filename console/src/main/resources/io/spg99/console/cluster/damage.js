@@ -1,17 +1,11 @@
 // The damaged objects on the Cluster page. Health names a database only by its ID, so this list needs a key.
 
 import { html, nothing } from 'lit-html';
-import { get } from '../api/api.js';
 import { listView } from '../ui/ui.js';
 import { t } from '../ui/words.js';
 
 /** @typedef {{object: string, problem: string, effect: string, relations: string[]}} Damage */
 /** @typedef {{tenant: string | null, database: string | null, damage: Damage[]}} Integrity */
-
-/** @param {import('../api/types.js').Problem[]} problems @returns {Promise<Integrity[]>} */
-export async function loadDamage(problems) {
-  return problems.some(({ kind }) => kind === 'damage') ? (await get('/v2/damage')).items : [];
-}
 
 /** @param {Integrity[]} reports */
 export function damageView(reports) {

@@ -1,7 +1,7 @@
 // Safekeeper groups: their list on the Cluster page, and a database's group with the dialog that moves it.
 
 import { html, nothing } from 'lit-html';
-import { get, pathOf, post } from '../api/api.js';
+import { ApiError, get, pathOf, post } from '../api/api.js';
 import { may, maySee } from '../api/rights.js';
 import { count, size } from '../ui/format.js';
 import { ask, listView, say } from '../ui/ui.js';
@@ -23,9 +23,16 @@ import './words-groups.js';
 /** A commit needs this many Safekeepers of its group. */
 const QUORUM = 2;
 
+/** @param {unknown} error */
+function ignoreMissing(error) {
+  if (!(error instanceof ApiError && [403, 404].includes(error.status))) {
+    throw error;
+  }
+}
+
 /** Returns no groups if the key may not see them, or if the node is of a release without groups. @returns {Promise<Group[]>} */
 export async function loadGroups() {
-  const found = maySee('cluster') ? await get('/v2/safekeeper-groups').catch(() => undefined) : undefined;
+  const found = maySee('cluster') ? await get('/v2/safekeeper-groups').catch(ignoreMissing) : undefined;
   return found?.items ?? [];
 }
 
@@ -50,9 +57,8 @@ export function groupsView(groups, isStale) {
  *
  * @param {Database} database
  * @param {Group[]} groups
- * @param {() => Promise<unknown>} moved loads the database again
  */
-export function placementView(database, groups, moved) {
+export function placementView(database, groups) {
   if (groups.length < 2) {
     return nothing;
   }
@@ -62,13 +68,13 @@ export function placementView(database, groups, moved) {
     <h2>${t('safekeeper_group')}</h2>
     <div class="row">
       <p>${t('group_of_database', { group: database.safekeeper_group })} ${targets.length > 0 ? nothing : t('group_no_other')}</p>
-      ${may('can_scale') ? html`<button type="button" class="quiet" ?disabled=${!canMove} @click=${() => askToMove(database, targets, moved)}>${t('group_move')}</button>` : nothing}
+      ${may('can_scale') ? html`<button type="button" class="quiet" ?disabled=${!canMove} @click=${() => askToMove(database, targets)}>${t('group_move')}</button>` : nothing}
     </div>
   </section>`;
 }
 
-/** @param {Database} database @param {Group[]} targets @param {() => Promise<unknown>} moved */
-function askToMove(database, targets, moved) {
+/** @param {Database} database @param {Group[]} targets */
+function askToMove(database, targets) {
   const roomiestFirst = targets.toSorted((one, other) => (other.free_bytes ?? 0) - (one.free_bytes ?? 0));
   ask({
     title: t('group_move_question', database),
@@ -84,7 +90,6 @@ function askToMove(database, targets, moved) {
       const group = Number(form.get('group'));
       const after = await post(`${pathOf(database)}/move`, { safekeeper_group: group });
       say(t(after.safekeeper_group === group ? 'group_moved' : 'group_moving', { name: database.name, group }));
-      await moved();
     },
   });
 }

@@ -32,9 +32,8 @@ export function timeView(text, time) {
  * @param {import('../api/types.js').Problem[]} context.problems of this node
  * @param {boolean} context.isStale whether the page has failed to refresh
  * @param {boolean} context.isAlone whether no other node could take its databases
- * @param {() => Promise<void>} context.changed loads the page again
  */
-export function machineView(node, { report, problems, isStale, isAlone, changed }) {
+export function machineView(node, { report, problems, isStale, isAlone }) {
   const isGone = GONE.includes(node.state);
   const state = isStale ? 'unknown' : node.state;
   const troubled = problems.map(({ kind }) => kind);
@@ -51,7 +50,7 @@ export function machineView(node, { report, problems, isStale, isAlone, changed 
     ${node.drain_obstacle ? html`<p class="problem">${t('drain_obstacle')} <span lang="en">${node.drain_obstacle}</span></p>` : nothing}
     ${report && !isGone ? gaugesView(report, node, troubled) : html`<p class="hint">${t('no_report')}</p>`}
     ${factsView(node, isGone ? undefined : report, troubled, isStale)}
-    ${mayManageNodes() ? actionsView(node, isAlone, changed) : nothing}
+    ${mayManageNodes() ? actionsView(node, isAlone) : nothing}
   </section>`;
 }
 
@@ -139,15 +138,15 @@ function certificatesView(certificates, isBad) {
 /**
  * One button drains and undrains, so that it keeps the focus.
  *
- * @param {ClusterNode} node @param {boolean} isAlone @param {() => Promise<void>} changed
+ * @param {ClusterNode} node @param {boolean} isAlone
  */
-function actionsView(node, isAlone, changed) {
+function actionsView(node, isAlone) {
   const action = node.drained ? 'undrain' : 'drain';
   /** @param {string} name @param {() => void} open */
   const button = (name, open) => html`<button class="quiet small ${name}" aria-label="${t(name)} ${node.name}" @click=${open}>${t(name)}</button>`;
   return html`<footer>
-    ${node.drained || (node.roles.includes('compute') && !isAlone) ? button(action, () => askToDrain(node, action, changed)) : nothing}
-    ${GONE.includes(node.state) ? button('remove_node', () => askToRemove(node, changed)) : nothing}
+    ${node.drained || (node.roles.includes('compute') && !isAlone) ? button(action, () => askToDrain(node, action)) : nothing}
+    ${GONE.includes(node.state) ? button('remove_node', () => askToRemove(node)) : nothing}
   </footer>`;
 }
 
@@ -156,8 +155,8 @@ function pathOfNode({ name }) {
   return `/v2/nodes/${encodeURIComponent(name)}`;
 }
 
-/** @param {ClusterNode} node @param {'drain' | 'undrain'} action @param {() => Promise<void>} changed */
-function askToDrain(node, action, changed) {
+/** @param {ClusterNode} node @param {'drain' | 'undrain'} action */
+function askToDrain(node, action) {
   ask({
     title: t(`${action}_question`, node),
     action: t(action),
@@ -165,13 +164,12 @@ function askToDrain(node, action, changed) {
     work: async () => {
       await post(`${pathOfNode(node)}/${action}`);
       say(t(`${action}_done`, node));
-      await changed();
     },
   });
 }
 
-/** @param {ClusterNode} node @param {() => Promise<void>} changed */
-function askToRemove(node, changed) {
+/** @param {ClusterNode} node */
+function askToRemove(node) {
   askByName({
     title: t('remove_node_question', node),
     hint: t('remove_node_hint', node),
@@ -180,7 +178,6 @@ function askToRemove(node, changed) {
     work: async () => {
       await remove(pathOfNode(node));
       say(t('remove_node_done', node));
-      await changed();
     },
   });
 }

@@ -2,9 +2,9 @@
 
 import { html, nothing } from 'lit-html';
 import { get } from '../api/api.js';
+import { Loader } from '../api/loader.js';
 import { count, milliseconds, size } from '../ui/format.js';
-import { poll } from '../api/polling.js';
-import { failedView, loadingView, update } from '../ui/ui.js';
+import { loadedView } from '../ui/ui.js';
 import { language, t } from '../ui/words.js';
 import './words-cluster.js';
 
@@ -66,40 +66,29 @@ function rowView(title, nodes) {
   </tr>`;
 }
 
+/** @returns {Promise<NodeStorage[]>} */
+async function readNodes() {
+  /** @type {{items: NodeStorage[], compute_disks?: ComputeDisk[]}} */
+  const { items, compute_disks: disks = [] } = await get('/v2/nodes/storage');
+  return items.map((node) => {
+    const disk = disks.find(({ name }) => name === node.name);
+    return { ...node, block_cache_bytes: disk?.cache_bytes ?? 0, borrowed_bytes: disk?.borrowed_bytes ?? 0, disk_free_bytes: disk?.free_bytes ?? 0 };
+  });
+}
+
 export class StoragePage {
-  constructor() {
-    /** @type {NodeStorage[] | undefined} */
-    this.nodes = undefined;
-    /** @type {unknown} */
-    this.problem = undefined;
-  }
+  nodes = new Loader(readNodes, { everyMs: () => REFRESH_MS });
 
   open() {
-    this.stop = poll(() => this.load(), REFRESH_MS);
+    this.nodes.open();
   }
 
   close() {
-    this.stop?.();
-  }
-
-  async load() {
-    try {
-      /** @type {{items: NodeStorage[], compute_disks?: ComputeDisk[]}} */
-      const { items, compute_disks: disks = [] } = await get('/v2/nodes/storage');
-      this.nodes = items.map((node) => {
-        const disk = disks.find(({ name }) => name === node.name);
-        return { ...node, block_cache_bytes: disk?.cache_bytes ?? 0, borrowed_bytes: disk?.borrowed_bytes ?? 0, disk_free_bytes: disk?.free_bytes ?? 0 };
-      });
-      this.problem = undefined;
-    } catch (error) {
-      this.problem = error;
-    }
-    update();
+    this.nodes.close();
   }
 
   view() {
-    return html`<header class="title"><h1>${t('page_reads')}</h1></header>
-      ${this.problem ? failedView(this.problem, () => this.load()) : this.nodes ? tableView(this.nodes) : loadingView()}`;
+    return html`<header class="title"><h1>${t('page_reads')}</h1></header>${loadedView(this.nodes, tableView)}`;
   }
 }
 

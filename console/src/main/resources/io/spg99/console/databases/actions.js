@@ -1,8 +1,8 @@
 // What can be done to a database, wherever it is shown.
 
 import { pathOf, post } from '../api/api.js';
-import { profileText } from '../ui/profiles.js';
 import { may } from '../api/rights.js';
+import { withStyle } from '../ui/later.js';
 import { attempt, say } from '../ui/ui.js';
 import { t } from '../ui/words.js';
 
@@ -43,18 +43,7 @@ export function askToRestart(database) {
 
 /**
  * @param {Database} database
- * @param {string} profile
- */
-export function scale(database, profile) {
-  return attempt(async () => {
-    await post(`${pathOf(database)}/scale`, { profile });
-    say(t('scaling', { name: database.name, profile: profileText(profile) }));
-  });
-}
-
-/**
- * @param {Database} database
- * @param {() => void} then
+ * @param {() => void} [then]
  */
 export function askToDelete(database, then) {
   return attempt(async () => (await import('./deleting.js')).askToDelete(database, then));
@@ -62,7 +51,7 @@ export function askToDelete(database, then) {
 
 /** @param {Database} database */
 export function branch(database) {
-  return attempt(async () => (await import('../history/branching.js')).askToBranch(database));
+  return attempt(async () => (await withStyle('history/history.css', import('../history/branching.js'))).askToBranch(database));
 }
 
 export function create() {

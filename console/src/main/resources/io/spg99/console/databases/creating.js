@@ -1,6 +1,7 @@
 // The dialog that creates a database.
 
 import { html, nothing } from 'lit-html';
+import { TenantChoice } from '../access/tenant-choice.js';
 import { ApiError, addressOf, get, post, put } from '../api/api.js';
 import { NAME } from '../api/names.js';
 import { holder, may } from '../api/rights.js';
@@ -23,22 +24,18 @@ function isMissing(tenant) {
 
 /** Asks for a new database of an existing or a new tenant, and opens its page. */
 export async function askToCreate() {
-  /** @type {{items: {name: string}[]}} */
-  const tenants = await get('/v2/tenants?limit=500').catch(() => ({ items: [] }));
-  const { postgres_version: usual = 0, postgres_versions: versions = [] } = await offeredVersions();
+  const tenants = new TenantChoice();
+  const [{ postgres_version: usual = 0, postgres_versions: versions = [] }] = await Promise.all([offeredVersions(), tenants.open()]);
   const others = versions.filter((version) => version !== usual);
-  const one = tenants.items.length === 1 ? tenants.items[0].name : '';
+  const one = tenants.value?.total === 1 ? tenants.value.names[0] : '';
   /** The typed tenant, once it is known not to exist. */
   let missing = '';
   ask({
     title: t('create_database'),
     action: t('create'),
-    view: () => html`<label
-        >${t('tenant')}<input name="tenant" list="tenants" value=${one} required pattern=${NAME} autocomplete="off" spellcheck="false" ?autofocus=${!one} />
-        <small>${may('can_create_tenant') ? t('new_tenant_hint') : nothing}</small></label
-      >
+    loader: tenants,
+    view: () => html`${tenants.fieldView({ value: one, hint: may('can_create_tenant') ? t('new_tenant_hint') : '', autofocus: !one })}
       ${missing ? html`<label class="check"><input type="checkbox" name="new_tenant" value=${missing} />${t('new_tenant_wanted', { name: missing })}</label>` : nothing}
-      <datalist id="tenants">${tenants.items.map(({ name }) => html`<option value=${name}></option>`)}</datalist>
       <label
         >${t('name')}<input name="name" required pattern=${NAME} autocomplete="off" spellcheck="false" ?autofocus=${!!one} />
         <small>${t('name_rule')}</small></label
@@ -53,7 +50,7 @@ export async function askToCreate() {
     work: async (form) => {
       const tenant = String(form.get('tenant'));
       const name = String(form.get('name'));
-      if (holder().scope !== 'tenant' && may('can_create_tenant') && !tenants.items.some((other) => other.name === tenant) && (await isMissing(tenant))) {
+      if (holder().scope !== 'tenant' && may('can_create_tenant') && !tenants.value?.names.includes(tenant) && (await isMissing(tenant))) {
         if (form.get('new_tenant') !== tenant) {
           missing = tenant;
           throw new Refusal(t('tenant_missing', { name: tenant }));

@@ -1,16 +1,15 @@
 // The list of all databases. It changes by itself, and never asks a sleeping one.
 
 import { html, nothing } from 'lit-html';
-import { repeat } from 'lit-html/directives/repeat.js';
-import { askToDelete, branch, canStop, canWake, create, scale, stop, wake } from './actions.js';
+import { canStop, canWake, create, stop, wake } from './actions.js';
 import { addressOf, get } from '../api/api.js';
 import { isLost } from '../api/contact.js';
 import { ago, count, moment, size } from '../ui/format.js';
 import { nested } from '../api/lineage.js';
-import * as live from '../api/live.js';
-import { PROFILES, profileText } from '../ui/profiles.js';
 import { may } from '../api/rights.js';
-import { branchTagsView, byKey, changedView, dataSizeView, depthClass, emptyView, failedView, isBadLabel, labelFilterView, labelsView, loadingView, shownState, stateView, update } from '../ui/ui.js';
+import { withStyle } from '../ui/later.js';
+import { PagedList } from '../ui/paged-list.js';
+import { attempt, branchTagsView, byKey, changedView, dataSizeView, depthClass, emptyView, isBadLabel, labelFilterView, labelsView, shownState, stateView, update } from '../ui/ui.js';
 import { t } from '../ui/words.js';
 
 /** @typedef {import('../api/types.js').Database} Database */
@@ -18,13 +17,10 @@ import { t } from '../ui/words.js';
 
 const SHOWN = 50;
 
-/** After an event, so that a burst of them asks once. */
-const SOON_MS = 150;
-
 /** For what happens without an event: connections and load. */
 const REFRESH_MS = 10_000;
 
-/** While all that is shown sleeps, and nothing has happened since the last time. */
+/** While all that is shown sleeps. */
 const CALM_MS = 60_000;
 
 const WAIT_FOR_TYPING_MS = 150;
@@ -63,33 +59,29 @@ export class DatabasesPage {
     this.state = query.get('state') ?? '';
     this.label = query.getAll('label').join(',');
     this.sort = query.get('sort') ?? COLUMNS[0].sort;
-    this.offset = Number(query.get('offset') ?? 0) || 0;
-    /** @type {Found | undefined} */
-    this.found = undefined;
-    /** @type {unknown} */
-    this.problem = undefined;
+    /** @type {PagedList<Found & {wasFiltered: boolean}>} */
+    this.list = new PagedList((page) => this.read(page), {
+      rows: SHOWN,
+      everyMs: (/** @type {Found | undefined} */ found) => (found?.items.every(({ state }) => state === 'stopped') ? CALM_MS : REFRESH_MS),
+      concerns: () => true,
+      loaded: (found) => {
+        this.showAddress();
+        this.loadMovingIn(found);
+      },
+    });
+    this.list.offset = Math.max(0, Number.parseInt(query.get('offset') ?? '', 10) || 0);
     /** Id of the database whose menu is open. */
     this.menu = '';
+    /** @type {typeof import('./row-menu.js') | undefined} */
+    this.rowMenu = undefined;
     /** Loaded if the list is empty or has an unfinished import. @type {typeof import('./moving-in.js') | undefined} */
     this.movingIn = undefined;
     this.exampleTenant = '';
-    /** The empty answer to a filter that was just removed does not mean that there is no database. */
-    this.wasFiltered = false;
-    this.asked = 0;
-    /** Something that the list may not tell yet. */
-    this.happened = false;
-    /** @type {ReturnType<typeof setTimeout> | undefined} */
-    this.soon = undefined;
+    this.address = location.hash;
   }
 
   open() {
-    this.load();
-    this.unfollow = live.follow((event) => {
-      if (event.kind !== 'operation') {
-        this.happened = true;
-        this.loadIn(SOON_MS);
-      }
-    });
+    this.list.open();
     this.closeMenu = (/** @type {Event} */ event) => {
       if (this.menu && !(event.target instanceof Element && event.target.closest('.menu'))) {
         this.menu = '';
@@ -100,9 +92,7 @@ export class DatabasesPage {
   }
 
   close() {
-    this.asked = -1;
-    clearTimeout(this.soon);
-    this.unfollow?.();
+    this.list.close();
     if (this.closeMenu) {
       document.removeEventListener('click', this.closeMenu);
     }
@@ -112,46 +102,25 @@ export class DatabasesPage {
     document.querySelector('input')?.focus();
   }
 
-  /** @param {number} millis */
-  loadIn(millis) {
-    clearTimeout(this.soon);
-    this.soon = setTimeout(() => (document.hidden ? this.loadIn(REFRESH_MS) : this.load()), millis);
+  /** The empty answer to a filter that was just removed does not mean that there is no database. @param {URLSearchParams} page */
+  async read(page) {
+    const wasFiltered = this.isFiltered();
+    return { ...(await get(`/v2/dbs?${this.query({ sort: this.sort })}&${page}`)), wasFiltered };
   }
 
-  async load() {
-    const mine = ++this.asked;
-    const query = new URLSearchParams({
-      search: this.text,
-      sort: this.sort,
-      limit: String(SHOWN),
-      offset: String(this.offset),
-      ...(this.tenant ? { tenant: this.tenant } : {}),
-      ...(this.state ? { state: this.state } : {}),
-      ...(this.label ? { label: this.label } : {}),
-    });
-    try {
-      const found = await get(`/v2/dbs?${query}`);
-      if (mine !== this.asked) {
-        return;
-      }
-      this.found = found;
-      this.wasFiltered = this.isFiltered();
-      this.problem = undefined;
-      this.loadMovingIn(found);
-    } catch (error) {
-      if (mine !== this.asked) {
-        return;
-      }
-      this.problem = error;
-      if (isBadLabel(this.label, error)) {
-        this.found = { items: [], total: 0, states: {} };
-        this.wasFiltered = true;
-      }
+  /** Returns the filters and these parameters, without the empty ones. @param {Record<string, string>} more */
+  query(more) {
+    return new URLSearchParams(Object.entries({ search: this.text, tenant: this.tenant, state: this.state, label: this.label, ...more }).filter(([, value]) => value));
+  }
+
+  /** The page is not opened again, and the browser's history gets no entry. */
+  showAddress() {
+    const query = this.query({ sort: this.sort === COLUMNS[0].sort ? '' : this.sort, offset: String(this.list.offset || '') });
+    // The address changes a moment before this page is closed.
+    if (location.hash === this.address) {
+      history.replaceState(null, '', `#/databases${query.size > 0 ? `?${query}` : ''}`);
+      this.address = location.hash;
     }
-    const calm = !this.happened && this.found?.items.every(({ state }) => state === 'stopped');
-    this.happened = false;
-    this.loadIn(calm ? CALM_MS : REFRESH_MS);
-    update();
   }
 
   /** A failure needs no message, because the next load tries again. @param {Found} found */
@@ -165,21 +134,13 @@ export class DatabasesPage {
   }
 
   /**
-   * @param {{text?: string, tenant?: string, state?: string, label?: string, sort?: string, offset?: number}} wanted
+   * @param {{text?: string, tenant?: string, state?: string, label?: string, sort?: string}} wanted
    * @param {number} [millis]
    */
   look(wanted, millis = 0) {
-    Object.assign(this, { offset: 0 }, wanted);
-    const query = new URLSearchParams();
-    Object.entries({ search: this.text, tenant: this.tenant, state: this.state, label: this.label, sort: this.sort === COLUMNS[0].sort ? '' : this.sort }).forEach(
-      ([name, value]) => value && query.set(name, value),
-    );
-    if (this.offset > 0) {
-      query.set('offset', String(this.offset));
-    }
-    // Not a new page of the history, nor one that is opened anew.
-    history.replaceState(null, '', `#/databases${query.size > 0 ? `?${query}` : ''}`);
-    this.loadIn(millis);
+    Object.assign(this, wanted);
+    this.list.turnTo(0, millis);
+    this.showAddress();
     update();
   }
 
@@ -199,46 +160,56 @@ export class DatabasesPage {
           ${may('can_create_db') ? html`<button class="primary" @click=${create}>${t('create_database')}</button>` : nothing}
         </div>
       </header>
-      ${this.problem && !this.found ? failedView(this.problem, () => this.load()) : this.found ? this.listView(this.found) : loadingView()}`;
+      ${this.contentView()}`;
   }
 
-  /** @param {Found} found */
-  listView(found) {
-    const filtered = this.isFiltered();
-    if (found.total === 0 && !filtered && !this.wasFiltered) {
+  /** The filters stay after a failure, because they may be its cause. */
+  contentView() {
+    const { value: found, problem } = this.list;
+    if (found?.total === 0 && !this.isFiltered() && !found.wasFiltered) {
       return html`${emptyView(
         t('no_databases'),
         t('no_databases_hint'),
         may('can_create_db') ? html`<button class="primary" @click=${create}>${t('create_database')}</button>` : nothing,
       )}${this.exampleTenant ? this.movingIn?.invitationView(this.exampleTenant) : nothing}`;
     }
-    const rows = this.sort === COLUMNS[0].sort ? nested(found.items) : found.items.map((database) => ({ database, depth: 0 }));
-    // Only a list of all databases shows that a parent is deleted.
-    const isGone = (/** @type {string | null} */ id) => !filtered && found.total === found.items.length && !found.items.some((one) => one.id === id);
-    return html`${this.toolsView(found)}
-      ${found.total === 0
-        ? emptyView(t(isBadLabel(this.label, this.problem) ? 'e_BadRequest' : this.label ? 'no_label_match' : 'no_match'), html`<button class="quiet" @click=${() => this.look({ text: '', tenant: '', state: '', label: '' })}>${t('clear_filters')}</button>`)
-        : html`<table class="list databases">
-              <thead>
-                <tr>
-                  ${[...COLUMNS, ...(this.showsLoad() ? LOAD : USE)].map((column) => this.headView(column))}
-                  <th><span class="unseen">${t('more', { name: '' })}</span></th>
-                </tr>
-              </thead>
-              <tbody>
-                ${repeat(rows, ({ database }) => database.id, ({ database, depth }) => this.rowView(database, depth, isGone))}
-              </tbody>
-            </table>
-            ${this.pagesView(found)}`}`;
+    const list = isBadLabel(this.label, problem) ? this.noMatchView('e_BadRequest') : this.list.view((page) => this.listView(page));
+    return html`${this.toolsView(found?.states)} ${list}`;
+  }
+
+  /** @param {string} word */
+  noMatchView(word) {
+    return emptyView(t(word), html`<button class="quiet" @click=${() => this.look({ text: '', tenant: '', state: '', label: '' })}>${t('clear_filters')}</button>`);
   }
 
   /** @param {Found} found */
-  toolsView(found) {
-    const all = Object.values(found.states).reduce((sum, number) => sum + number, 0);
+  listView({ items, total }) {
+    if (total === 0) {
+      return this.noMatchView(this.label ? 'no_label_match' : 'no_match');
+    }
+    const rows = this.sort === COLUMNS[0].sort ? nested(items) : items.map((database) => ({ database, depth: 0 }));
+    // Only a list of all databases shows that a parent is deleted.
+    const isGone = (/** @type {string | null} */ id) => !this.isFiltered() && total === items.length && !items.some((one) => one.id === id);
+    return html`<table class="list databases">
+      <thead>
+        <tr>
+          ${[...COLUMNS, ...(this.showsLoad() ? LOAD : USE)].map((column) => this.headView(column))}
+          <th><span class="unseen">${t('more', { name: '' })}</span></th>
+        </tr>
+      </thead>
+      <tbody>
+        ${byKey(rows, ({ database }) => database.id, ({ database, depth }) => this.rowView(database, depth, isGone))}
+      </tbody>
+    </table>`;
+  }
+
+  /** @param {Found['states']} [states] */
+  toolsView(states) {
+    const all = Object.values(states ?? {}).reduce((sum, number) => sum + number, 0);
     /** @param {string} state */
     const chip = (state) =>
       html`<button class="chip" aria-pressed=${this.state === state} @click=${() => this.look({ state })}>
-        ${state ? t(`s_${state}`) : t('all')} <b>${isLost() ? '?' : count(state ? (found.states[state] ?? 0) : all)}</b>
+        ${state ? t(`s_${state}`) : t('all')} <b>${isLost() || !states ? '?' : count(state ? (states[state] ?? 0) : all)}</b>
       </button>`;
     return html`<div class="filters">
       <label class="search">
@@ -255,9 +226,9 @@ export class DatabasesPage {
         <kbd>/</kbd>
       </label>
       ${this.tenant ? html`<button class="chip" aria-pressed="true" @click=${() => this.look({ tenant: '' })}>${t('tenant')}: ${this.tenant} ✕</button>` : nothing}
-      ${labelFilterView(this.label, this.problem, (label) => this.look({ label }))}
+      ${labelFilterView(this.label, this.list.problem, (label) => this.look({ label }))}
       <div class="chips" role="group" aria-label=${t('state')}>
-        ${chip('')} ${STATES.filter((state) => found.states[state] || this.state === state).map(chip)}
+        ${chip('')} ${STATES.filter((state) => states?.[state] || this.state === state).map(chip)}
       </div>
       <button class="chip" aria-pressed=${this.showsLoad()} @click=${() => this.look({ sort: this.showsLoad() ? COLUMNS[0].sort : '-cpu_used' })}>
         ${t('by_load')}
@@ -318,16 +289,12 @@ export class DatabasesPage {
   /** @param {Database} database */
   menuView(database) {
     const open = this.menu === database.id;
-    const toggle = () => {
-      this.menu = open ? '' : database.id;
-      update();
-    };
-    /** @param {() => void} action */
-    const then = (action) => () => {
-      this.menu = '';
-      update();
-      action();
-    };
+    const toggle = () =>
+      attempt(async () => {
+        this.menu = open ? '' : database.id;
+        this.rowMenu ??= await withStyle('databases/row-menu.css', import('./row-menu.js'));
+        update();
+      });
     const onKey = (/** @type {KeyboardEvent} */ event) => {
       if (event.key === 'Escape' && open) {
         toggle();
@@ -335,31 +302,7 @@ export class DatabasesPage {
     };
     return html`<span class="menu" @keydown=${onKey}>
       <button class="quiet small" aria-haspopup="true" aria-expanded=${open} aria-label=${t('more', database)} @click=${toggle}>⋯</button>
-      ${open
-        ? html`<span class="items">
-            ${may('can_create_db') && !database.import ? html`<button @click=${then(() => branch(database))}>${t('create_branch')}</button>` : nothing}
-            ${may('can_scale')
-              ? byKey(
-                  PROFILES.filter((profile) => profile !== database.target_profile),
-                  (profile) => profile,
-                  (profile) => html`<button @click=${then(() => scale(database, profile))}>${t('profile_is', { profile: profileText(profile) })}</button>`,
-                )
-              : nothing}
-            ${may('can_delete')
-              ? html`<button class="bad" @click=${then(() => askToDelete(database, () => this.load()))}>${t('delete')}</button>`
-              : nothing}
-          </span>`
-        : nothing}
+      ${open ? this.rowMenu?.itemsView(database, toggle) : nothing}
     </span>`;
-  }
-
-  /** @param {Found} found */
-  pagesView({ total, items }) {
-    const to = this.offset + items.length;
-    return html`<footer class="pages">
-      <span>${t('range', { from: count(Math.min(this.offset + 1, to)), to: count(to), total: count(total) })}</span>
-      <button class="quiet small" aria-label=${t('previous')} ?disabled=${this.offset === 0} @click=${() => this.look({ offset: Math.max(0, this.offset - SHOWN) })}>←</button>
-      <button class="quiet small" aria-label=${t('next')} ?disabled=${to >= total} @click=${() => this.look({ offset: this.offset + SHOWN })}>→</button>
-    </footer>`;
   }
 }

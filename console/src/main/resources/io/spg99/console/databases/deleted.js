@@ -2,21 +2,17 @@
 
 import { html, nothing } from 'lit-html';
 import { addressOf, get, pathOf, post, remove } from '../api/api.js';
-import * as live from '../api/live.js';
 import { NAME } from '../api/names.js';
 import { may } from '../api/rights.js';
 import { askByName } from '../ui/confirming.js';
 import { ago, moment, size } from '../ui/format.js';
-import { pagesView } from '../ui/paged-list.js';
-import { ask, attempt, byKey, emptyView, failedView, loadingView, say, update } from '../ui/ui.js';
+import { PagedList } from '../ui/paged-list.js';
+import { ask, attempt, byKey, emptyView, say } from '../ui/ui.js';
 import { t } from '../ui/words.js';
 import { erasureLink, mayPurge } from './deleting.js';
 import './words-deleting.js';
 
 /** @typedef {import('../api/types.js').Database} Database */
-/** @typedef {{items: Database[], total: number}} Found */
-
-const SHOWN = 100;
 
 /** Several deleted databases can have one name, so requests name the ID. @param {Database} database */
 function pathById({ tenant, id }) {
@@ -47,50 +43,26 @@ async function askToUndelete(database) {
 }
 
 export class DeletedPage {
-  constructor() {
-    /** @type {Found | undefined} */
-    this.found = undefined;
-    /** @type {unknown} */
-    this.problem = undefined;
-    this.offset = 0;
-  }
+  /** @type {PagedList<{items: Database[], total: number}>} */
+  deleted = new PagedList((page) => get(`/v2/dbs?deleted=true&${page}`), {
+    concerns: ({ kind, from, to }) => kind === 'operation' || from === 'deleted' || to === 'deleted',
+  });
 
   open() {
-    this.load();
-    this.unfollow = live.follow((event) => {
-      if (event.kind === live.MISSED || event.to === 'deleted' || event.from === 'deleted') {
-        this.load();
-      }
-    });
+    this.deleted.open();
   }
 
   close() {
-    this.unfollow?.();
-  }
-
-  async load() {
-    try {
-      this.found = await get(`/v2/dbs?deleted=true&limit=${SHOWN}&offset=${this.offset}`);
-      this.problem = undefined;
-    } catch (error) {
-      this.problem = error;
-    }
-    update();
+    this.deleted.close();
   }
 
   view() {
-    const waiting = this.problem ? failedView(this.problem, () => this.load()) : loadingView();
     return html`<header class="title"><h1>${t('recently_deleted')}</h1></header>
-      ${!this.found ? waiting : this.found.total === 0 ? emptyView(t('no_deleted'), t('no_deleted_hint')) : this.listView(this.found)}`;
+      ${this.deleted.view(({ items }) => (items.length === 0 ? emptyView(t('no_deleted'), t('no_deleted_hint')) : this.listView(items)))}`;
   }
 
-  /** @param {Found} found */
-  listView({ items, total }) {
-    /** @param {number} offset */
-    const turn = (offset) => {
-      this.offset = offset;
-      this.load();
-    };
+  /** @param {Database[]} items */
+  listView(items) {
     return html`<table class="list">
         <thead>
           <tr><th>${t('name')}</th><th>${t('deleted_at')}</th><th class="wide">${t('purge_at')}</th><th class="wide">${t('storage')}</th><th><span class="unseen">${t('actions')}</span></th></tr>
@@ -102,8 +74,7 @@ export class DeletedPage {
             (database) => this.rowView(database),
           )}
         </tbody>
-      </table>
-      ${pagesView({ offset: this.offset, shown: items.length, total }, SHOWN, turn)}`;
+      </table>`;
   }
 
   /** @param {Database} database */
@@ -131,7 +102,6 @@ export class DeletedPage {
       work: async () => {
         await remove(`${pathById(database)}?purge=true`);
         say(t('purging', database));
-        await this.load();
       },
     });
   }

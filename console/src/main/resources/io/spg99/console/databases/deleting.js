@@ -46,7 +46,7 @@ export async function keepingText(database, word) {
 
 /**
  * @param {import('../api/types.js').Database} database
- * @param {() => void} then
+ * @param {() => void} [then]
  */
 export async function askToDelete(database, then) {
   if (database.protected) {
@@ -78,7 +78,7 @@ export async function askToDelete(database, then) {
       const force = Boolean(database.import) || !database.subscriptions?.length;
       // With the ID, the request cannot reach another database that has taken the name since the page was shown.
       say(keptText(await remove(`${pathOf({ ...database, name: database.id })}?force=${force}`)));
-      then();
+      then?.();
     },
   });
 }

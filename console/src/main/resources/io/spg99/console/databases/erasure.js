@@ -2,10 +2,11 @@
 
 import { html, nothing } from 'lit-html';
 import { get, pathOf, post } from '../api/api.js';
+import { Loader } from '../api/loader.js';
 import { saveFile } from '../csv/export.js';
 import { askByName } from '../ui/confirming.js';
 import { count, moment } from '../ui/format.js';
-import { failedView, listView, loadingView, update, why } from '../ui/ui.js';
+import { listView, loadedView } from '../ui/ui.js';
 import { t } from '../ui/words.js';
 import { erasureAddress } from './deleting.js';
 import './words-erasure.js';
@@ -18,47 +19,33 @@ export class ErasurePage {
   /** @param {string} tenant @param {string} name of the database, or its ID */
   constructor(tenant, name) {
     this.path = `${pathOf({ tenant, name })}/erasure`;
-    /** @type {Erasure | undefined} */
-    this.erasure = undefined;
-    /** @type {unknown} */
-    this.problem = undefined;
-    this.isOpen = false;
-    /** @type {ReturnType<typeof setTimeout> | undefined} */
-    this.soon = undefined;
+    /** @type {Loader<Erasure>} */
+    this.erasure = new Loader(() => get(this.path), {
+      everyMs: (erasure) => (erasure?.state === 'erasing' && !erasure.delayed_until ? POLL_MS : Infinity),
+      // The plan stays as the user has read it, until the user acts on it.
+      concerns: () => false,
+      loaded: (erasure) => this.useId(erasure),
+    });
   }
 
   open() {
-    this.isOpen = true;
-    this.load();
+    this.erasure.open();
   }
 
   close() {
-    this.isOpen = false;
-    clearTimeout(this.soon);
+    this.erasure.close();
   }
 
   title() {
     return t('erasure');
   }
 
-  async load() {
-    try {
-      const erasure = await get(this.path);
-      // Another database can take the name, so the later requests and a bookmark have the ID.
-      this.path = `${pathOf({ tenant: erasure.tenant, name: erasure.id })}/erasure`;
-      if (this.isOpen && location.hash.startsWith('#/erasure/')) {
-        history.replaceState(null, '', erasureAddress(erasure));
-      }
-      this.erasure = erasure;
-      this.problem = undefined;
-    } catch (error) {
-      this.problem = error;
+  /** Another database can take the name, so the later requests and a bookmark have the ID. @param {Erasure} erasure */
+  useId(erasure) {
+    this.path = `${pathOf({ tenant: erasure.tenant, name: erasure.id })}/erasure`;
+    if (location.hash.startsWith('#/erasure/')) {
+      history.replaceState(null, '', erasureAddress(erasure));
     }
-    clearTimeout(this.soon);
-    if (this.isOpen && this.erasure?.state === 'erasing' && !this.erasure.delayed_until) {
-      this.soon = setTimeout(() => this.load(), POLL_MS);
-    }
-    update();
   }
 
   /** @param {Erasure} plan the one that the user has seen: the API refuses another count */
@@ -69,22 +56,17 @@ export class ErasurePage {
       name: plan.name,
       action: t('erase'),
       more: html`<label class="check"><input type="checkbox" name="force" />${t('erase_force')}</label>`,
-      work: async (form) => {
-        try {
-          this.erasure = await post(this.path, { count: plan.count, force: form.has('force') });
-        } finally {
-          // After a refusal the list may have changed, and without an answer the erasure may have begun.
-          this.load();
-        }
-      },
+      work: async (form) => this.erasure.show(await post(this.path, { count: plan.count, force: form.has('force') })),
     });
   }
 
   view() {
-    const { erasure } = this;
-    if (!erasure) {
-      return html`<h1 class="unseen">${t('erasure')}</h1>${this.problem ? failedView(this.problem, () => this.load()) : loadingView()}`;
-    }
+    return html`${this.erasure.value ? nothing : html`<h1 class="unseen">${t('erasure')}</h1>`}
+      ${loadedView(this.erasure, (erasure) => this.erasureView(erasure))}`;
+  }
+
+  /** @param {Erasure} erasure */
+  erasureView(erasure) {
     const save = () => saveFile(new Blob([JSON.stringify(erasure, null, 2)], { type: 'application/json' }), `erasure-${erasure.id}.json`);
     const guarded = erasure.databases.some((database) => database.protected);
     return html`<header class="title">
@@ -99,7 +81,6 @@ export class ErasurePage {
         ${erasure.waiting_for ? html`<p lang="en">${erasure.waiting_for}</p>` : nothing}
         ${erasure.delayed_until ? html`<p>${t('erasure_delayed', { moment: moment(erasure.delayed_until) })}</p>` : nothing}
         ${guarded ? html`<p class="problem">${t('erasure_guarded')}</p>` : nothing}
-        ${this.problem ? html`<p class="problem">${why(this.problem)}</p>` : nothing}
       </section>
       ${databasesView(erasure)} ${sharedView(erasure)} ${remainsView(erasure)}`;
   }

@@ -2,16 +2,17 @@
 
 import { html, nothing } from 'lit-html';
 import { newest, openJobProblem, withoutRepeatedJobEvents } from '../activity/activity-rows.js';
-import { Feed } from '../activity/feed.js';
+import { feedOptions, readFeed } from '../activity/feed.js';
 import { happeningView } from '../activity/happenings.js';
 import { addressOf, get, serverTime } from '../api/api.js';
 import { isLost } from '../api/contact.js';
-import * as live from '../api/live.js';
+import { Loader } from '../api/loader.js';
 import { DAY } from '../api/local-time.js';
 import { ago, count, duration, milliseconds, moment, size } from '../ui/format.js';
+import { withStyle } from '../ui/later.js';
 import { lastErrorView } from '../ui/notice.js';
 import { profileSize } from '../ui/profiles.js';
-import { byKey, changedView, dataSizeView, labelsView, shownState, stateView, update } from '../ui/ui.js';
+import { byKey, changedView, dataSizeView, labelsView, loadedView, shownState, stateView, update } from '../ui/ui.js';
 import { t } from '../ui/words.js';
 import { ConnectCard } from './connect-card.js';
 
@@ -24,58 +25,40 @@ const RECENT = 12;
 /** The number of events of jobs among which a problem is looked for. */
 const JOB_EVENTS = 50;
 
-/** The way from one profile to another, in order. */
-const PHASES = ['PREPARING', 'FREEZING', 'DRAINING', 'STOPPING_OLD', 'STARTING_NEW', 'SWITCHING', 'COOLDOWN'];
-
 export class OverviewPage {
   /** @param {import('../api/types.js').Host} host */
   constructor(host) {
     this.host = host;
-    this.recent = new Feed({ database: `${host.tenant}/${host.name}` });
+    const filter = { database: `${host.tenant}/${host.name}` };
+    this.recent = new Loader(() => readFeed(filter), feedOptions(filter));
     this.connect = new ConnectCard(host);
-    /** Newest first. Reading the jobs themselves would wake the database. @type {Happening[]} */
-    this.jobEvents = [];
+    /** Newest first. Reading the jobs themselves would wake the database. @type {Loader<{items: Happening[]}>} */
+    this.jobEvents = new Loader(() => get(`/v2/activity?${new URLSearchParams({ ...filter, kind: 'job', limit: String(JOB_EVENTS) })}`), {
+      concerns: ({ kind, tenant, name }) => kind === 'job' && filter.database === `${tenant}/${name}`,
+    });
     /** Loaded for a database that is awake. @type {typeof import('../monitoring/clients.js') | undefined} */
     this.clients = undefined;
+    /** Loaded for a change of the profile. @type {typeof import('./phases.js') | undefined} */
+    this.phases = undefined;
   }
 
   open() {
     this.recent.open();
-    this.connect.load();
-    this.loadJobEvents();
+    this.connect.open();
+    this.jobEvents.open();
     this.refresh();
-    this.unfollow = live.follow((event) => this.onEvent(event));
   }
 
   close() {
     this.recent.close();
-    this.unfollow?.();
+    this.connect.close();
+    this.jobEvents.close();
   }
 
   async refresh() {
-    this.connect.refresh();
-    if (this.host.database?.awake_because?.length && !this.clients) {
-      this.clients = await import('../monitoring/clients.js').catch(() => undefined);
-      update();
-    }
-  }
-
-  /** @param {Happening} event */
-  onEvent(event) {
-    const isOwn = event.tenant === this.host.tenant && event.name === this.host.name;
-    if (event.kind === live.MISSED) {
-      this.loadJobEvents();
-    } else if (isOwn && event.kind === 'job') {
-      this.jobEvents = [event, ...this.jobEvents].slice(0, JOB_EVENTS);
-    }
-    if (event.kind === live.MISSED ? !this.connect.credentials : isOwn && event.operation?.startsWith('rotate')) {
-      this.connect.load();
-    }
-  }
-
-  async loadJobEvents() {
-    const found = await get(`/v2/activity?${new URLSearchParams({ ...this.recent.filter, kind: 'job', limit: String(JOB_EVENTS) })}`).catch(() => undefined);
-    this.jobEvents = found?.items ?? this.jobEvents;
+    const { awake_because: causes, scale_state: phase = 'STEADY' } = this.host.database ?? {};
+    this.clients ??= causes?.length ? await import('../monitoring/clients.js').catch(() => undefined) : undefined;
+    this.phases ??= phase === 'STEADY' ? undefined : await withStyle('databases/phases.css', import('./phases.js')).catch(() => undefined);
     update();
   }
 
@@ -95,15 +78,17 @@ export class OverviewPage {
   healthView(database) {
     const state = isLost() ? 'unknown' : shownState(database);
     const hint = t(state === 'ready' && database.idle_timeout === 'never' ? 'h_ready_never' : `h_${state}`, { idle: duration(database.idle_timeout) });
-    // A deleted database may have had the same name.
-    const job = openJobProblem(this.jobEvents.filter((event) => event.database_id === database.id && serverTime() - Date.parse(event.at) < DAY));
+    const events = this.jobEvents.value?.items;
+    // A deleted database may have had the same name. Without a next job, the one that has failed is deleted or paused.
+    const isCurrent = (/** @type {Happening} */ event) => event.database_id === database.id && serverTime() - Date.parse(event.at) < DAY;
+    const job = database.next_job_at ? openJobProblem(events?.filter(isCurrent) ?? []) : undefined;
     const problems = problemViews(database, job);
-    const isFine = problems.length === 0 && ['ready', 'stopped'].includes(state) && database.scale_state !== 'FAILED';
+    const isFine = events && problems.length === 0 && ['ready', 'stopped'].includes(state) && database.scale_state !== 'FAILED';
     return html`<section class="card now">
       <p aria-live="polite">
         ${stateView(state)} <span>${state.startsWith('import_') ? nothing : hint}</span> ${isFine ? html`<b class="fine">${t('no_known_problems')}</b>` : nothing}
       </p>
-      ${labelsView(database)} ${isLost() ? nothing : phasesView(database)}
+      ${labelsView(database)} ${isLost() ? nothing : this.phases?.phasesView(database)}
       <div class="problems" aria-live="polite">${problems}</div>
       <dl class="figures">
         <div><dt>${t('profile')}</dt><dd>${database.current_profile} <small>${profileSize(database.current_profile)}</small></dd></div>
@@ -116,15 +101,12 @@ export class OverviewPage {
   }
 
   recentView() {
-    const rows = newest(withoutRepeatedJobEvents(this.recent.rows() ?? []), RECENT);
-    return html`<section class="card">
-      <h2>${t('recent')}</h2>
-      ${
-        rows.length === 0
-          ? html`<p class="hint">${t('nothing_happened')}</p>`
-          : html`<ol class="happenings">${rows.map((row) => happeningView(row, false))}</ol>`
-      }
-    </section>`;
+    /** @param {import('../activity/feed.js').FeedPage} page */
+    const rowsView = ({ items }) =>
+      items.length === 0
+        ? html`<p class="hint">${t('nothing_happened')}</p>`
+        : html`<ol class="happenings">${newest(withoutRepeatedJobEvents(items), RECENT).map((row) => happeningView(row, false))}</ol>`;
+    return html`<section class="card"><h2>${t('recent')}</h2>${loadedView(this.recent, rowsView)}</section>`;
   }
 }
 
@@ -161,34 +143,6 @@ function partsView(database, branches, job) {
       ([name, part, text]) =>
         html`<a href="${addressOf(database)}/${part}"><small>${t(name)}</small> <span class=${job && name === 'jobs' ? 'problem' : ''}>${text}</span></a>`,
     )}
-  </div>`;
-}
-
-/** A change of profile, step by step, while one is under way. @param {Database} database */
-function phasesView(database) {
-  if (database.scale_state === 'FAILED') {
-    return html`<p class="problem">${t('p_FAILED')} ${database.scale_failure_reason}</p>`;
-  }
-  const now = PHASES.indexOf(database.scale_state);
-  if (now < 0) {
-    return nothing;
-  }
-  return html`<div class="phases">
-    <p>
-      ${
-        database.current_profile === database.target_profile
-          ? t('profile_is', { profile: database.target_profile })
-          : t('changing_profile', { from: database.current_profile, to: database.target_profile })
-      }
-    </p>
-    <ol>
-      ${PHASES.map(
-        (phase, i) =>
-          html`<li class=${i < now || now === PHASES.length - 1 ? 'over' : i === now ? 'now' : ''} aria-current=${i === now ? 'step' : nothing}>
-            ${t(`p_${phase}`)}
-          </li>`,
-      )}
-    </ol>
   </div>`;
 }
 

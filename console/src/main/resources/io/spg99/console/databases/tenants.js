@@ -5,16 +5,16 @@ import { get, post, remove } from '../api/api.js';
 import { NAME } from '../api/names.js';
 import { askByName } from '../ui/confirming.js';
 import { moment } from '../ui/format.js';
-import * as live from '../api/live.js';
 import { holder, may, seesPasswords } from '../api/rights.js';
-import { ask, attempt, byKey, copyButton, emptyView, failedView, loadingView, say, update } from '../ui/ui.js';
+import { PagedList } from '../ui/paged-list.js';
+import { ask, attempt, byKey, copyButton, emptyView, say } from '../ui/ui.js';
 import { t } from '../ui/words.js';
 import '../access/words-access.js';
 
 /** @typedef {import('../api/types.js').Tenant} Tenant */
 /** @typedef {import('../api/types.js').Credentials} Credentials */
 
-const SHOWN = 100;
+const DELETING_MS = 2000;
 
 /** The message after a deletion names this many databases. */
 const NAMED = 3;
@@ -24,36 +24,24 @@ function pathTo(tenant) {
   return `/v2/tenants/${encodeURIComponent(tenant.name)}`;
 }
 
+/** @param {URLSearchParams} page @returns {Promise<{items: Tenant[], total: number}>} */
+function readTenants(page) {
+  return get(`/v2/tenants?${page}`);
+}
+
 export class TenantsPage {
-  constructor() {
-    /** @type {{items: Tenant[], total: number} | undefined} */
-    this.found = undefined;
-    /** @type {unknown} */
-    this.problem = undefined;
-    this.offset = 0;
-  }
+  tenants = new PagedList(readTenants, {
+    // A deletion ends without an event.
+    everyMs: (page) => (page?.items.some(({ state }) => state === 'deleting') ? DELETING_MS : Infinity),
+    concerns: ({ operation }) => operation?.endsWith('Tenant'),
+  });
 
   open() {
-    this.load();
-    this.unfollow = live.follow((event) => {
-      if (event.kind === live.MISSED || event.operation?.endsWith('Tenant')) {
-        this.load();
-      }
-    });
+    this.tenants.open();
   }
 
   close() {
-    this.unfollow?.();
-  }
-
-  async load() {
-    try {
-      this.found = await get(`/v2/tenants?limit=${SHOWN}&offset=${this.offset}`);
-      this.problem = undefined;
-    } catch (error) {
-      this.problem = error;
-    }
-    update();
+    this.tenants.close();
   }
 
   view() {
@@ -62,22 +50,11 @@ export class TenantsPage {
         ? html`<button class="primary" @click=${() => this.create()}>${t('create_tenant')}</button>`
         : nothing;
     return html`<header class="title"><h1>${t('tenants')}</h1>${create}</header>
-      ${!this.found
-        ? this.problem
-          ? failedView(this.problem, () => this.load())
-          : loadingView()
-        : this.found.total === 0
-          ? emptyView(t('no_tenants'), t('no_tenants_hint'), create)
-          : this.listView(this.found)}`;
+      ${this.tenants.view(({ items }) => (items.length === 0 ? emptyView(t('no_tenants'), t('no_tenants_hint'), create) : this.listView(items)))}`;
   }
 
-  /** @param {{items: Tenant[], total: number}} found */
-  listView({ items, total }) {
-    /** @param {number} step */
-    const turn = (step) => () => {
-      this.offset += step;
-      this.load();
-    };
+  /** @param {Tenant[]} items */
+  listView(items) {
     return html`<table class="list">
         <thead>
           <tr><th>${t('name')}</th><th class="wide">${t('user')}</th><th class="wide">${t('created')}</th><th><span class="unseen">${t('actions')}</span></th></tr>
@@ -85,14 +62,7 @@ export class TenantsPage {
         <tbody>
           ${byKey(items, ({ id }) => id, (tenant) => this.rowView(tenant))}
         </tbody>
-      </table>
-      ${total > SHOWN
-        ? html`<footer class="pages">
-            <span>${t('range', { from: this.offset + 1, to: this.offset + items.length, total })}</span>
-            <button class="quiet small" aria-label=${t('previous')} ?disabled=${this.offset === 0} @click=${turn(-SHOWN)}>←</button>
-            <button class="quiet small" aria-label=${t('next')} ?disabled=${this.offset + items.length >= total} @click=${turn(SHOWN)}>→</button>
-          </footer>`
-        : nothing}`;
+      </table>`;
   }
 
   /** @param {Tenant} tenant */
@@ -120,7 +90,6 @@ export class TenantsPage {
       >`,
       work: async (form) => {
         const made = await post('/v2/tenants', { name: form.get('name') });
-        this.load();
         if (made.pg_password) {
           showCredentials(made.name, made);
         }
@@ -162,7 +131,6 @@ export class TenantsPage {
         const others = Math.max(0, databases.length - NAMED) + more;
         const sentences = [t('deleting_tenant', tenant), ...databases.slice(0, NAMED).map(keptText), others > 0 && t('deleting_others', { count: others })];
         say(sentences.filter(Boolean).join(' '));
-        this.load();
       },
     });
   }

@@ -31,6 +31,7 @@ const DELETING_WORDS = {
     purge_hint: 'This permanently removes its data, but its branches stay. To confirm, type {name}.',
     purging: '{name} is being purged.',
     delete_slots: 'The consumers of its replication slots get no more changes: {names}.',
+    delete_database: 'Delete {name}?',
     delete_jobs: 'Its scheduled jobs no longer run.',
   },
   ru: {
@@ -61,6 +62,7 @@ const DELETING_WORDS = {
     purge_hint: 'Её данные будут удалены безвозвратно, но ветки останутся. Для подтверждения введите {name}.',
     purging: 'База {name} стирается.',
     delete_slots: 'Потребители её слотов репликации перестанут получать изменения: {names}.',
+    delete_database: 'Удалить {name}?',
     delete_jobs: 'Её задания по расписанию перестанут выполняться.',
   },
 };

@@ -1,8 +1,9 @@
 // The tab Branches: the tree that a database belongs to, and how its schema differs from another's. Only a comparison wakes a database.
 
 import { html, nothing } from 'lit-html';
+import { Loader } from '../api/loader.js';
 import { mayReadAll } from '../api/rights.js';
-import { update, why } from '../ui/ui.js';
+import { why } from '../ui/ui.js';
 import { t } from '../ui/words.js';
 import { BranchTree } from './branches.js';
 import { NOW } from './moments.js';
@@ -11,39 +12,46 @@ import { diffView, loadDiff } from './schema-diff.js';
 
 /** @typedef {import('../api/types.js').Database} Database */
 
+const NEVER = /^$/;
+
 export class BranchesPage {
   /** @param {import('../api/types.js').Host} host */
   constructor(host) {
     this.host = host;
-    this.tree = new BranchTree(host.tenant);
-    /** The last comparison. It is running while it has neither a diff nor a problem. @type {{against: string, diff?: import('./schema-diff.js').Diff, problem?: unknown} | undefined} */
-    this.comparison = undefined;
+    this.tree = new BranchTree(host);
+    this.against = '';
+    /** It wakes both databases, so only the user repeats it. */
+    this.comparison = new Loader(async () => (this.against && host.database ? loadDiff(host.database, this.against, NOW) : null), { onlyAfter: NEVER });
+    this.timeline = host.database?.timeline_id;
   }
 
   open() {
-    this.tree.open();
+    this.tree.list.open();
+    this.comparison.open();
   }
 
   close() {
-    this.tree.close();
+    this.tree.list.close();
+    this.comparison.close();
+  }
+
+  /** A reset or a restore gives the database another timeline, and outdates the comparison. */
+  refresh() {
+    const timeline = this.host.database?.timeline_id;
+    if (timeline !== this.timeline) {
+      this.timeline = timeline;
+      this.compare('');
+    }
   }
 
   search() {
     /** @type {HTMLElement | null} */ (document.querySelector('.branches input'))?.focus();
   }
 
-  /** @param {Database} database @param {string} against */
-  async compare(database, against) {
-    /** @type {NonNullable<BranchesPage['comparison']>} */
-    const mine = { against };
-    this.comparison = mine;
-    update();
-    try {
-      mine.diff = await loadDiff(database, against, NOW);
-    } catch (error) {
-      mine.problem = error;
-    }
-    update();
+  /** @param {string} against the name of the other database; empty for no comparison */
+  compare(against) {
+    this.against = against;
+    this.comparison.reset();
   }
 
   view() {
@@ -70,7 +78,7 @@ export class BranchesPage {
     const onSubmit = (/** @type {SubmitEvent} */ event) => {
       event.preventDefault();
       if (!this.isComparing()) {
-        this.compare(database, String(new FormData(/** @type {HTMLFormElement} */ (event.target)).get('against')).trim());
+        this.compare(String(new FormData(/** @type {HTMLFormElement} */ (event.target)).get('against')).trim());
       }
     };
     return html`<form @submit=${onSubmit}>
@@ -82,17 +90,17 @@ export class BranchesPage {
   }
 
   isComparing() {
-    return !!this.comparison && !this.comparison.diff && !this.comparison.problem;
+    return !!this.against && !this.comparison.value && !this.comparison.problem;
   }
 
   /** @param {Database} database */
   resultView(database) {
-    if (!this.comparison) {
+    if (!this.against) {
       return nothing;
     }
-    const { against, diff, problem } = this.comparison;
+    const { value: diff, problem } = this.comparison;
     if (diff) {
-      return diffView(diff, database.name, against);
+      return diffView(diff, database.name, this.against);
     }
     return problem ? html`<p class="problem" role="alert">${why(problem)}</p>` : html`<progress aria-label=${t('diff_open')}></progress>`;
   }

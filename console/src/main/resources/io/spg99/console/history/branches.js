@@ -2,87 +2,70 @@
 
 import { html, nothing } from 'lit-html';
 import { repeat } from 'lit-html/directives/repeat.js';
-import { get, partAddress } from '../api/api.js';
-import * as live from '../api/live.js';
+import { get, partAddress, pathOf } from '../api/api.js';
+import { Loader } from '../api/loader.js';
 import { count, moment } from '../ui/format.js';
-import { ask, branchTagsView, depthClass, valueOf as inputValue, shownState, stateView, update, why } from '../ui/ui.js';
+import { ask, branchTagsView, depthClass, valueOf as inputValue, loadedView, shownState, stateView } from '../ui/ui.js';
 import { t } from '../ui/words.js';
-import { familyOf, shortened } from './family.js';
+import { familyOf, findParent, shortened } from './family.js';
 import './words-history.js';
 
 /** @typedef {import('../api/types.js').Database} Database */
+/** @typedef {{databases: Database[], isWhole: boolean, unread: number}} Relatives */
 
 const PER_REQUEST = 500;
 
-/** Of a larger tenant, the tree shows only the branches among this many databases. */
-const MAX_DATABASES = 5000;
-
 const ROWS_AT_ONCE = 15;
+const MORE_ROWS = 100;
 
-/** A burst of events asks once. */
-const SOON_MS = 500;
+/**
+ * Reads a whole tenant if one request can. Otherwise it reads only the database's ancestors, siblings and own branches.
+ *
+ * @param {{tenant: string, name: string}} of
+ * @param {number} wanted how many siblings and how many branches are needed
+ * @returns {Promise<Relatives>}
+ */
+async function readRelatives(of, wanted) {
+  const path = `/v2/tenants/${encodeURIComponent(of.tenant)}/dbs`;
+  const all = await get(`${path}?limit=${PER_REQUEST}`);
+  if (all.total <= PER_REQUEST) {
+    return { databases: all.items, isWhole: true, unread: 0 };
+  }
+  /** @type {Database} */
+  const database = await get(pathOf(of));
+  const databases = [database];
+  let unread = 0;
+  /** @param {string | null} parent */
+  const readBranches = async (parent) => {
+    for (let offset = 0, total = 1; parent && offset < total; offset += PER_REQUEST) {
+      if (offset >= wanted) {
+        unread += total - offset;
+        return;
+      }
+      const page = await get(`${path}?parent=${parent}&limit=${PER_REQUEST}&offset=${offset}`);
+      databases.push(...page.items);
+      total = page.total;
+    }
+  };
+  const readAncestors = async () => {
+    for (let parent = await findParent(database); parent; parent = await findParent(parent)) {
+      databases.push(parent);
+    }
+  };
+  await Promise.all([readBranches(database.id), readBranches(database.parent_id), readAncestors()]);
+  return { databases: [...new Map(databases.map((one) => [one.id, one])).values()], isWhole: false, unread };
+}
 
 export class BranchTree {
-  /** @param {string} tenant @param {() => void} [redraw] */
-  constructor(tenant, redraw = update) {
-    this.tenant = tenant;
-    this.redraw = redraw;
-    /** @type {Database[]} */
-    this.databases = [];
-    this.isComplete = false;
-    /** @type {unknown} */
-    this.problem = undefined;
+  /** @param {{tenant: string, name: string}} of a database */
+  constructor(of) {
     this.searched = '';
     this.limit = ROWS_AT_ONCE;
-    this.asked = 0;
-    /** @type {ReturnType<typeof setTimeout> | undefined} */
-    this.soon = undefined;
+    this.list = new Loader(() => readRelatives(of, this.limit), { concerns: ({ kind, tenant }) => tenant === of.tenant && kind !== 'scale_state' });
   }
 
-  open() {
-    this.load();
-    this.unfollow = live.follow((event) => this.onEvent(event));
-  }
-
-  close() {
-    this.asked = -1;
-    clearTimeout(this.soon);
-    this.unfollow?.();
-  }
-
-  /** @param {import('../api/types.js').Happening} event */
-  onEvent({ kind, tenant, name, from, to = '' }) {
-    if (kind !== live.MISSED && (tenant !== this.tenant || kind === 'scale_state')) {
-      return;
-    }
-    const isRestoring = this.databases.some((one) => one.name === name && one.restoring);
-    if (kind === 'state' && !isRestoring && from !== 'creating' && !['creating', 'deleted'].includes(to)) {
-      this.databases = this.databases.map((one) => (one.name === name ? { ...one, state: to } : one));
-      this.redraw();
-    } else {
-      this.soon ??= setTimeout(() => this.load(), SOON_MS);
-    }
-  }
-
-  async load() {
-    this.soon = undefined;
-    const mine = ++this.asked;
-    /** @type {Database[]} */
-    const found = [];
-    try {
-      let isComplete = false;
-      while (!isComplete && found.length < MAX_DATABASES && mine === this.asked) {
-        const { items } = await get(`/v2/tenants/${encodeURIComponent(this.tenant)}/dbs?limit=${PER_REQUEST}&offset=${found.length}`);
-        found.push(...items);
-        isComplete = items.length < PER_REQUEST;
-      }
-      if (mine === this.asked) {
-        Object.assign(this, { databases: found, isComplete, problem: undefined });
-      }
-    } catch (error) {
-      this.problem = error;
-    }
-    this.redraw();
+  get databases() {
+    return this.list.value?.databases ?? [];
   }
 
   /** @param {Database} parent */
@@ -92,12 +75,23 @@ export class BranchTree {
 
   /** @param {Database} database whose page this is @param {string} part the page of each branch that the links open */
   view(database, part) {
-    const family = familyOf(this.databases, database);
+    return loadedView(this.list, (relatives) => this.treeView(relatives, database, part));
+  }
+
+  /** @param {Relatives} relatives @param {Database} database @param {string} part */
+  treeView({ databases, isWhole, unread }, database, part) {
+    const family = familyOf(databases, database);
     const { shown, hidden } = shortened(family, { search: this.searched, limit: this.limit, always: database.id });
     /** @param {Partial<BranchTree>} change */
     const set = (change) => {
       Object.assign(this, change);
-      this.redraw();
+      this.list.redraw();
+    };
+    const showMore = () => {
+      set({ limit: this.limit + MORE_ROWS });
+      if (unread > 0) {
+        this.list.load();
+      }
     };
     return html`${
       family.length > ROWS_AT_ONCE || this.searched
@@ -110,10 +104,9 @@ export class BranchTree {
         ({ id }) => id,
         (row) => this.rowView(row, database, part),
       )}</ul>
-      ${family.length === 1 && this.isComplete ? html`<p class="hint">${t('no_branches')}</p>` : nothing}
-      ${hidden > 0 ? html`<button type="button" class="quiet" @click=${() => set({ limit: this.limit + 100 })}>${t('more_branches', { count: count(hidden) })}</button>` : nothing}
-      ${this.databases.length >= MAX_DATABASES ? html`<p class="hint">${t('tree_cut', { count: count(MAX_DATABASES) })}</p>` : nothing}
-      ${this.problem ? html`<p class="problem" role="alert">${why(this.problem)}</p>` : nothing}`;
+      ${family.length === 1 ? html`<p class="hint">${t('no_branches')}</p>` : nothing}
+      ${hidden + unread > 0 ? html`<button type="button" class="quiet" @click=${showMore}>${t('more_branches', { count: count(hidden + unread) })}</button>` : nothing}
+      ${isWhole ? nothing : html`<p class="hint">${t('tree_cut')}</p>`}`;
   }
 
   /** @param {import('../api/lineage.js').TreeRow} row @param {Database} current @param {string} part */
@@ -124,7 +117,7 @@ export class BranchTree {
           database
             ? html`<p><a href=${partAddress(database, part)}>${name}</a> ${branchTagsView(database)}</p>
               ${database.branched_at ? html`<small>${t('as_of', { moment: moment(database.branched_at) })}</small>` : nothing}`
-            : html`<p>${name} ${this.isComplete ? html`<small class="tag">${t('u_deleted')}</small>` : nothing}</p>`
+            : html`<p>${name} <small class="tag">${t('u_deleted')}</small></p>`
         }
       </div>
       ${database ? stateView(shownState(database)) : nothing}
@@ -133,16 +126,15 @@ export class BranchTree {
 }
 
 /** Opens the same page of another branch. @param {Database} database @param {string} part */
-export async function askToSwitch(database, part) {
-  let redraw = () => {};
-  const tree = new BranchTree(database.tenant, () => redraw());
+export function askToSwitch(database, part) {
+  const tree = new BranchTree(database);
   const onClick = (/** @type {Event} */ event) => /** @type {Element} */ (event.target).closest('a')?.closest('dialog')?.close();
   // Enter in the search field would close the dialog.
   const onKey = (/** @type {KeyboardEvent} */ event) => event.key === 'Enter' && event.target instanceof HTMLInputElement && event.preventDefault();
-  redraw = ask({
+  ask({
     title: t('switch_branch'),
+    loader: tree.list,
     dismiss: () => t('close'),
     view: () => html`<div class="branches" @click=${onClick} @keydown=${onKey}>${tree.view(database, part)}</div>`,
   });
-  await tree.load();
 }

@@ -1,9 +1,22 @@
 // Finds and shortens the tree of branches that a database belongs to.
 
+import { ApiError, get, pathOf } from '../api/api.js';
 import { descend } from '../api/lineage.js';
 
 /** @typedef {import('../api/types.js').Database} Database */
 /** @typedef {import('../api/lineage.js').TreeRow} TreeRow */
+
+/** Another database can take the parent's name, so this asks for its ID. @param {Database} branch @returns {Promise<Database | null>} null if it is deleted */
+export async function findParent({ tenant, parent_id }) {
+  const found =
+    parent_id &&
+    (await get(pathOf({ tenant, name: parent_id })).catch((error) => {
+      if (!(error instanceof ApiError && error.status === 404)) {
+        throw error;
+      }
+    }));
+  return found && !['deleting', 'deleted'].includes(found.state) ? found : null;
+}
 
 /**
  * Returns the tree that a database belongs to.

@@ -3,9 +3,10 @@
 import { html, nothing } from 'lit-html';
 import { live as asTyped } from 'lit-html/directives/live.js';
 import { addressOf, get, pathOf, serverTime } from '../api/api.js';
+import { Loader } from '../api/loader.js';
 import { isOwner, may, mayReadAll } from '../api/rights.js';
 import { ago, count, moment, size } from '../ui/format.js';
-import { attempt, failedView, valueOf as inputValue, loadingView, update, why } from '../ui/ui.js';
+import { attempt, valueOf as inputValue, loadedView, update, why } from '../ui/ui.js';
 import { t } from '../ui/words.js';
 import { BranchTree } from './branches.js';
 import { askToBranch, openPreview } from './branching.js';
@@ -37,12 +38,12 @@ export class HistoryPage {
    */
   constructor(host, query) {
     this.host = host;
-    /** @type {History | undefined} */
-    this.history = undefined;
-    /** @type {unknown} */
-    this.problem = undefined;
-    /** What the database looked like when the history was last requested, and when that was. */
-    this.loaded = { stamp: '', time: 0 };
+    /** @type {Loader<History>} */
+    this.history = new Loader(async () => withOlderCommits(await get(`${pathOf(host)}/history?limit=${COMMITS_PER_REQUEST}`), this.history.answer), {
+      everyMs: () => REFRESH_MS,
+      concerns: () => false,
+    });
+    this.stamp = stampOf(host.database);
     /** Undefined if the field's text cannot be read. `2h ago` is resolved as it is typed, so what is shown is what is sent. */
     this.chosen = parseMoment(query.get('at') ?? '', serverTime());
     this.typed = this.chosen ? fieldText(this.chosen) : (query.get('at') ?? '');
@@ -53,18 +54,21 @@ export class HistoryPage {
     this.previewProblem = undefined;
     this.closed = new AbortController();
     this.timeline = new Timeline((picked) => this.choose(picked));
-    this.tree = new BranchTree(host.tenant);
+    this.tree = new BranchTree(host);
     this.points = new RestorePoints(host);
   }
 
   open() {
-    this.tree.open();
-    this.refresh();
+    this.history.open();
+    this.points.list.open();
+    this.tree.list.open();
   }
 
   close() {
     this.closed.abort();
-    this.tree.close();
+    this.history.close();
+    this.points.list.close();
+    this.tree.list.close();
   }
 
   search() {
@@ -72,30 +76,12 @@ export class HistoryPage {
   }
 
   refresh() {
-    const database = this.host.database;
-    const stamp = [database?.timeline_id, database?.archived_lsn, database?.history_retention, database?.next_point_at, database?.state === 'creating'].join();
-    if (database && (this.problem || stamp !== this.loaded.stamp || Date.now() - this.loaded.time > REFRESH_MS)) {
-      this.load(stamp);
-      this.points.load();
-    } else if (this.points.isUnsettled()) {
-      this.points.load();
+    const stamp = stampOf(this.host.database);
+    if (stamp !== this.stamp) {
+      this.stamp = stamp;
+      this.history.refresh();
+      this.points.list.refresh();
     }
-  }
-
-  /** @param {string} stamp */
-  async load(stamp) {
-    const mine = { stamp, time: Date.now() };
-    this.loaded = mine;
-    try {
-      const fresh = await get(`${pathOf(this.host)}/history?limit=${COMMITS_PER_REQUEST}`);
-      if (mine === this.loaded) {
-        this.history = withOlderCommits(fresh, this.history);
-        this.problem = undefined;
-      }
-    } catch (error) {
-      this.problem = mine === this.loaded ? error : this.problem;
-    }
-    update();
   }
 
   /** @param {History} history */
@@ -106,10 +92,10 @@ export class HistoryPage {
     if (before && more_commits && commits.length < this.shownCommits) {
       /** @type {History} */
       const older = await get(`${pathOf(this.host)}/history?${new URLSearchParams({ limit: String(COMMITS_PER_REQUEST), before })}`);
-      const known = this.history;
+      const known = this.history.value;
       if (known?.notable_commits.at(-1)?.before_lsn === before) {
-        this.history = { ...known, notable_commits: [...known.notable_commits, ...older.notable_commits], more_commits: older.more_commits };
-        update();
+        this.history.show({ ...known, notable_commits: [...known.notable_commits, ...older.notable_commits], more_commits: older.more_commits });
+        this.history.refresh();
       }
     }
   }
@@ -122,8 +108,8 @@ export class HistoryPage {
     this.chosen = chosen;
     this.typed = typed;
     this.previewProblem = undefined;
-    if (this.history && chosen) {
-      this.timeline.reveal(windowOf(this.history), chosen.time ?? serverTime());
+    if (this.history.value && chosen) {
+      this.timeline.reveal(windowOf(this.history.value), chosen.time ?? serverTime());
     }
     update();
   }
@@ -160,13 +146,13 @@ export class HistoryPage {
   }
 
   view() {
-    const { history, problem } = this;
     const { database } = this.host;
-    if (!history || !database) {
-      return problem ? failedView(problem, () => this.refresh()) : loadingView();
-    }
-    return html`${problem ? html`<p class="problem" role="alert">${why(problem)}</p>` : nothing}
-      ${figuresView(database, history)} ${this.chooserView(database, history)}
+    return database && loadedView(this.history, (history) => this.historyView(database, history));
+  }
+
+  /** @param {Database} database @param {History} history */
+  historyView(database, history) {
+    return html`${figuresView(database, history)} ${this.chooserView(database, history)}
       <div class="columns">
         <div>${this.commitsView(history)}</div>
         <div>${this.points.view(this.typed, (name) => this.choosePoint(name))} ${this.restoresView(database, history)}</div>
@@ -230,10 +216,7 @@ export class HistoryPage {
 
   /** @param {Database} database @param {Moment} to */
   restore(database, to) {
-    askToRestore(database, to, () => {
-      this.choose(NOW);
-      this.host.load();
-    });
+    askToRestore(database, to, () => this.choose(NOW));
   }
 
   /** @param {History} history */
@@ -302,6 +285,11 @@ export class HistoryPage {
           ${restores.length > this.shownRestores ? html`<button class="quiet" @click=${showAll}>${t('older')}</button>` : nothing}
         </section>`;
   }
+}
+
+/** The history changes with these fields, mostly without an event. @param {Database | undefined} database */
+function stampOf(database) {
+  return [database?.timeline_id, database?.archived_lsn, database?.history_retention, database?.next_point_at, database?.state === 'creating'].join();
 }
 
 /** The window ends now, because the server archives the newest WAL before it looks for a moment. @param {History} history */

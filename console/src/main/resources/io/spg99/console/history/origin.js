@@ -1,14 +1,15 @@
 // The strip above a branch's tabs. It says where the branch comes from, and offers what can be done with a branch or a preview.
 
 import { html, nothing } from 'lit-html';
-import { ApiError, addressOf, get, pathOf } from '../api/api.js';
+import { addressOf } from '../api/api.js';
 import { isPreview } from '../api/lineage.js';
+import { Loader } from '../api/loader.js';
 import { may, mayReadAll } from '../api/rights.js';
 import { moment } from '../ui/format.js';
-import { withStyle } from '../ui/later.js';
-import { attempt, branchTagsView, Refusal, update } from '../ui/ui.js';
+import { attempt, branchTagsView, Refusal } from '../ui/ui.js';
 import { t } from '../ui/words.js';
 import { askToDiscard, chosenPoint, deletePreview, keepPreview } from './branching.js';
+import { findParent } from './family.js';
 import { momentView } from './history-texts.js';
 import { NOW } from './moments.js';
 import { byPointName } from './points.js';
@@ -18,29 +19,29 @@ import { askToReset, askToRestore } from './restoring.js';
 /** @typedef {import('../api/types.js').Database} Database */
 
 export class Origin {
-  /** @param {import('../api/types.js').Host} host */
-  constructor(host) {
-    this.host = host;
-    this.isParentDeleted = false;
+  /** @param {Database} branch */
+  constructor(branch) {
+    this.parent = new Loader(() => findParent(branch), {
+      concerns: ({ kind, tenant, database_id }) => database_id === branch.parent_id || (kind === 'operation' && tenant === branch.tenant),
+    });
   }
 
-  /** @param {Database} branch @returns {Promise<Database | undefined>} undefined if it is deleted, even if another database has its name */
-  async findParent({ tenant, parent, parent_id }) {
-    /** @type {Database | undefined} */
-    const found = await get(pathOf({ tenant, name: parent ?? '' })).catch((error) => {
-      if (!(error instanceof ApiError && error.status === 404)) {
-        throw error;
-      }
-    });
-    this.isParentDeleted = found?.id !== parent_id || found.state === 'deleting';
-    update();
-    return this.isParentDeleted ? undefined : found;
+  open() {
+    this.parent.open();
+  }
+
+  close() {
+    this.parent.close();
+  }
+
+  get isParentDeleted() {
+    return this.parent.value === null;
   }
 
   /** @param {Database} branch @param {(parent: Database) => unknown} action */
   withParent(branch, action) {
     return attempt(async () => {
-      const parent = await this.findParent(branch);
+      const parent = await findParent(branch);
       if (!parent) {
         throw new Refusal(t('parent_deleted', branch));
       }
@@ -52,10 +53,11 @@ export class Origin {
   view(branch) {
     const point = chosenPoint(branch);
     const preview = isPreview(branch);
-    const parentAddress = `${addressOf({ tenant: branch.tenant, name: branch.parent ?? '' })}/${preview ? 'history' : 'branches'}`;
+    const name = this.parent.value?.name ?? branch.parent ?? '';
+    const parentAddress = `${addressOf({ tenant: branch.tenant, name })}/${preview ? 'history' : 'branches'}`;
     const parent = this.isParentDeleted
       ? html`<b>${branch.parent}</b> <small class="tag">${t('u_deleted')}</small>`
-      : html`<a href=${parentAddress}>${branch.parent}</a>`;
+      : html`<a href=${parentAddress}>${name}</a>`;
     return html`<section class="card origin ${preview ? 'preview' : ''}" aria-label=${t(preview ? 'preview' : 'branch')}>
       <div>
         <p>
@@ -72,11 +74,8 @@ export class Origin {
 
   /** @param {Database} branch */
   branchActions(branch) {
-    const reset = () => this.withParent(branch, () => askToReset(branch, () => this.host.load()));
-    const compare = () =>
-      this.withParent(branch, (parent) =>
-        attempt(async () => (await withStyle('history/history.css', import('./schema-diff.js'))).askToCompare(branch, NOW, [parent])),
-      );
+    const reset = () => this.withParent(branch, () => askToReset(branch));
+    const compare = () => this.withParent(branch, (parent) => attempt(async () => (await import('./schema-diff.js')).askToCompare(branch, NOW, [parent])));
     if (this.isParentDeleted) {
       return nothing;
     }
@@ -98,7 +97,7 @@ export class Origin {
       }
     };
     const restore = () => this.withParent(preview, async (parent) => point && askToRestore(parent, await byPointName(parent, point), restored, discardView));
-    const keep = () => attempt(() => keepPreview(preview).then(() => this.host.load()));
+    const keep = () => attempt(() => keepPreview(preview));
     return html`${
       may('can_delete') && point && !this.isParentDeleted ? html`<button class="primary" @click=${restore}>${t('preview_restore', preview)}</button>` : nothing
     }

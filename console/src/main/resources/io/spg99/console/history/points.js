@@ -2,11 +2,12 @@
 
 import { html, nothing } from 'lit-html';
 import { get, patch, pathOf, post, remove } from '../api/api.js';
+import { Loader } from '../api/loader.js';
 import { localText } from '../api/local-time.js';
 import { awaitEnd } from '../api/outcome.js';
 import { may } from '../api/rights.js';
 import { moment, size } from '../ui/format.js';
-import { ask, byKey, Refusal, update, why } from '../ui/ui.js';
+import { ask, byKey, loadedView, Refusal } from '../ui/ui.js';
 import { t } from '../ui/words.js';
 import { momentView } from './history-texts.js';
 import { expiryOf } from './retention.js';
@@ -26,30 +27,22 @@ import { expiryOf } from './retention.js';
  * @property {boolean} [late]
  */
 
+const UNSETTLED_MS = 2000;
+const CALM_MS = 60_000;
+
 export class RestorePoints {
   /** @param {import('../api/types.js').Host} host */
   constructor(host) {
     this.path = `${pathOf(host)}/restore-points`;
-    /** @type {Point[] | undefined} */
-    this.points = undefined;
-    /** @type {unknown} */
-    this.problem = undefined;
-    this.requests = 0;
+    /** A database has at most 100 points, so the list has no pages. @type {Loader<{items: Point[]}>} */
+    this.list = new Loader(() => get(this.path), {
+      everyMs: (/** @type {{items: Point[]} | undefined} */ list) => (list?.items.every(({ state }) => state === 'ready') ? CALM_MS : UNSETTLED_MS),
+      concerns: ({ tenant, name }) => tenant === host.tenant && name === host.name,
+    });
   }
 
-  async load() {
-    const mine = ++this.requests;
-    const { items = this.points, problem } = await get(this.path).catch((error) => ({ problem: error }));
-    if (mine === this.requests) {
-      this.points = items;
-      this.problem = problem;
-      update();
-    }
-  }
-
-  /** Whether the list can change although the database does not. */
-  isUnsettled() {
-    return !!this.problem || !!this.points?.some(({ state }) => state !== 'ready');
+  get points() {
+    return this.list.value?.items;
   }
 
   /** @param {string} typed @returns {(Moment & {text: string, pointTime?: number}) | undefined} the moment of the point with this name */
@@ -76,9 +69,8 @@ export class RestorePoints {
         ${expiryView(null)}`,
       work: async (form) => {
         const point = await post(this.path, { name: form.get('name'), at: chosen.at, expires_at: expiryIn(form) });
-        this.load();
         const record = point.state === 'ready' ? undefined : await awaitEnd(point);
-        await this.load();
+        await this.list.load();
         if (record && record.state !== 'succeeded') {
           throw new Refusal(t('point_failed', { why: record.error ?? '' }));
         }
@@ -94,7 +86,6 @@ export class RestorePoints {
       view: () => html`${point.scheduled ? html`<p>${t('point_take_over')}</p>` : nothing} ${expiryView(point.expires_at)}`,
       work: async (form) => {
         await patch(`${this.path}/${encodeURIComponent(point.name)}`, { expires_at: expiryIn(form) }, '*');
-        await this.load();
       },
     });
   }
@@ -108,7 +99,6 @@ export class RestorePoints {
       view: () => html`<p>${t('point_delete_hint')}</p>`,
       work: async () => {
         await remove(`${this.path}/${encodeURIComponent(point.name)}`);
-        await this.load();
       },
     });
   }
@@ -128,12 +118,10 @@ export class RestorePoints {
         }
       </span>
     </li>`;
-    return html`<section class="card points">
-      <h2>${t('points')}</h2>
-      <ol class="events">${byKey(this.points ?? [], ({ name }) => name, rowView)}</ol>
-      ${this.points?.length === 0 ? html`<p class="hint">${t('no_points')}</p>` : nothing}
-      ${this.problem ? html`<p class="problem">${why(this.problem)}</p>` : nothing}
-    </section>`;
+    /** @param {{items: Point[]}} list */
+    const pointsView = ({ items }) =>
+      items.length === 0 ? html`<p class="hint">${t('no_points')}</p>` : html`<ol class="events">${byKey(items, ({ name }) => name, rowView)}</ol>`;
+    return html`<section class="card points"><h2>${t('points')}</h2>${loadedView(this.list, pointsView)}</section>`;
   }
 }
 

@@ -42,14 +42,13 @@ export function askToRestore(database, moment, then, fields = nothing) {
     });
 }
 
-/** @param {Database} branch @param {() => unknown} then */
-export function askToReset(branch, then) {
+/** @param {Database} branch */
+export function askToReset(branch) {
   askToReplace(branch, {
     word: 'reset',
     view: () => html`<p>${t('reset_hint', branch)}</p>`,
     fields: html`${keepPasswordsView()} ${branch.prepared ? scriptView(t('prepare_again')) : nothing}`,
     body: (form) => ({ from: { keep_passwords: form.has('keep_passwords'), ...preparationOf(form) } }),
-    then,
   });
 }
 
@@ -60,10 +59,10 @@ export function askToReset(branch, then) {
  * @param {() => unknown} parts.view
  * @param {unknown} parts.fields
  * @param {(form: FormData) => object} parts.body
- * @param {(form: FormData) => unknown} parts.then
+ * @param {(form: FormData) => unknown} [parts.then]
  * @returns {() => void} draws the dialog again
  */
-function askToReplace(database, { word, view, fields, body, then }) {
+function askToReplace(database, { word, view, fields, body, then = () => {} }) {
   const { active_connections: connections, history_retention: retention } = database;
   let isRunning = false;
   /** @type {string | undefined} */

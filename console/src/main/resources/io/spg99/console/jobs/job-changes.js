@@ -19,8 +19,8 @@ export function setActive(path, id, active) {
   return administer(path, [statement(BECOME_OWNER), statement('SELECT cron.alter_job($1::bigint, active := $2::boolean)', [String(id), String(active)])]);
 }
 
-/** @param {string} path of the database @param {{id: number, name: string}} job @param {() => void} then */
-export function askToUnschedule(path, job, then) {
+/** @param {string} path of the database @param {{id: number, name: string}} job */
+export function askToUnschedule(path, job) {
   ask({
     title: t('job_delete_title', job),
     action: t('delete'),
@@ -29,7 +29,6 @@ export function askToUnschedule(path, job, then) {
     work: async () => {
       await administer(path, [statement(BECOME_OWNER), statement('SELECT cron.unschedule($1::bigint)', [String(job.id)])]);
       say(t('job_deleted', job));
-      then();
     },
   });
 }
@@ -43,8 +42,8 @@ function fieldsView(zone, schedule, command, rights) {
     <label>${t('job_command')}<textarea name="command" required spellcheck="false" .value=${command}></textarea><small>${rights}</small></label>`;
 }
 
-/** @param {string} path of the database @param {{id: number, name: string, role: string}} job @param {string} zone @param {() => void} then */
-export async function askToEdit(path, job, zone, then) {
+/** @param {string} path of the database @param {{id: number, name: string, role: string}} job @param {string} zone */
+export async function askToEdit(path, job, zone) {
   const id = String(job.id);
   // The list may be old, or have only the beginning of a long command.
   const [row] = await administer(path, [statement(BECOME_OWNER), statement('SELECT schedule, command FROM cron.job WHERE jobid = $1::bigint', [id])]);
@@ -66,13 +65,12 @@ export async function askToEdit(path, job, zone, then) {
         await administer(path, [statement(BECOME_OWNER), statement('SELECT cron.alter_job($1::bigint, $2::text, $3::text)', [id, ...changed])]);
         say(t('saved'));
       }
-      then();
     },
   });
 }
 
-/** @param {string} path of the database @param {{installed: boolean, time_zone: string}} cron @param {() => void} then */
-export function askToSchedule(path, { installed, time_zone: zone }, then) {
+/** @param {string} path of the database @param {{installed: boolean, time_zone: string}} cron */
+export function askToSchedule(path, { installed, time_zone: zone }) {
   ask({
     title: t('job_create'),
     action: t('create'),
@@ -88,7 +86,6 @@ export function askToSchedule(path, { installed, time_zone: zone }, then) {
       const install = installed ? [] : [statement('CREATE EXTENSION pg_cron')];
       await administer(path, [...install, statement('SELECT cron.schedule($1::text, $2::text, $3::text)', [name, schedule, command])]);
       say(t('job_created', { name }));
-      then();
     },
   });
 }

@@ -3,8 +3,10 @@
 import { html, nothing } from 'lit-html';
 import { get, patch, pathOf } from '../api/api.js';
 import { isOwner, may } from '../api/rights.js';
-import { ago, count, milliseconds, moment } from '../ui/format.js';
-import { ask, attempt, emptyView, failedView, listView, loadingView, say, update } from '../ui/ui.js';
+import { CursorList, pageById } from '../ui/cursor-list.js';
+import { ago, milliseconds, moment } from '../ui/format.js';
+import { PagedList } from '../ui/paged-list.js';
+import { ask, attempt, emptyView, listView, say } from '../ui/ui.js';
 import { hasText, t } from '../ui/words.js';
 import { askToEdit, askToSchedule, askToUnschedule, setActive } from './job-changes.js';
 import './words-jobs.js';
@@ -23,9 +25,9 @@ import './words-jobs.js';
  * @property {Run | null} last_run
  */
 
-const LIMIT = 100;
+/** @typedef {{installed: boolean, obstacle: {cause: string, message: string} | null, time_zone: string, items: Job[], total: number}} Jobs */
 
-const RUNS = 50;
+const RUN_HEADINGS = ['job_started', 'job_result', 'job_duration', 'job_message'];
 
 const HEADINGS = ['name', 'job_schedule', 'job_command', 'job_next', 'job_last', 'actions'];
 
@@ -61,64 +63,52 @@ export class JobsPage {
   constructor(host) {
     this.host = host;
     this.path = pathOf(host);
-    this.offset = 0;
-    /** @type {{installed: boolean, obstacle: {cause: string, message: string} | null, time_zone: string, items: Job[], total: number} | undefined} */
-    this.page = undefined;
-    /** @type {unknown} */
-    this.problem = undefined;
-    this.isLoading = true;
+    /** Whether the user has agreed to wake the database for the next load. */
+    this.mayWake = false;
+    this.list = new PagedList((page) => this.read(page), { onlyAfter: /\/sql$/ });
   }
 
-  /** The page's own copy of the state can be old, so this asks for it again. */
   open() {
-    return this.read(async () => (await get(this.path)).state === 'ready');
+    this.list.open();
   }
 
-  close() {}
-
-  /** @param {() => Promise<boolean>} isWanted */
-  async read(isWanted = async () => true) {
-    this.isLoading = true;
-    this.problem = undefined;
-    update();
-    try {
-      if (await isWanted()) {
-        this.page = await get(`${this.path}/jobs?limit=${LIMIT}&offset=${this.offset}`);
-      }
-    } catch (error) {
-      this.problem = error;
-    }
-    this.isLoading = false;
-    update();
+  close() {
+    this.list.close();
   }
 
-  /** @param {number} offset */
-  turnTo(offset) {
-    this.offset = offset;
-    this.read();
+  /** The page's own copy of the state can be old, so this asks for it again. @param {URLSearchParams} page @returns {Promise<Jobs | {total: number}>} */
+  async read(page) {
+    const mayWake = this.mayWake || Number(page.get('offset')) > 0;
+    this.mayWake = false;
+    return mayWake || (await get(this.path)).state === 'ready' ? get(`${this.path}/jobs?${page}`) : { total: 0 };
+  }
+
+  /** @param {boolean} isFirst whether the page has no jobs to show meanwhile */
+  wakeAndLoad(isFirst) {
+    this.mayWake = true;
+    return isFirst ? this.list.reset() : this.list.load();
   }
 
   async turnOn() {
     await patch(this.path, { jobs: true }, '*');
     say(t('jobs_turned_on'));
-    this.host.load();
-    await this.open();
+    await this.list.load();
   }
 
   /** @param {Job} job */
   async showRuns(job) {
-    /** @type {{items: Run[]}} */
-    const { items } = await get(`${this.path}/jobs/${job.id}/runs?limit=${RUNS}`);
+    /** @type {CursorList<{items: Run[]}>} */
+    const runs = new CursorList((cursor) => pageById(`${this.path}/jobs/${job.id}/runs`, {}, 'before', cursor), { onlyAfter: /\/sql$/ });
     ask({
       title: t('job_runs_of', { name: nameOf(job) }),
       wide: true,
-      view: () => html`<div class="jobs">${listView(['job_started', 'job_result', 'job_duration', 'job_message'], items.map(runRow))}</div>
-        ${items.length === RUNS ? html`<p class="hint">${t('job_runs_newest', { count: RUNS })}</p>` : nothing}`,
+      loader: runs,
+      view: () => runs.view(({ items }) => html`<div class="jobs">${listView(RUN_HEADINGS, items.map(runRow))}</div>`),
     });
   }
 
-  /** @param {Job} job */
-  row(job) {
+  /** @param {Job} job @param {string} zone */
+  row(job, zone) {
     const run = job.last_run;
     return [
       html`${nameOf(job)}<small>${job.role}</small>`,
@@ -128,12 +118,12 @@ export class JobsPage {
       run
         ? html`${statusView(run)} ${timeView(run.started_at)} ${run.status === 'failed' ? html`<code class="problem" lang="en" tabindex="0">${run.message}</code>` : nothing}`
         : t('not_yet'),
-      this.actionsView(job),
+      this.actionsView(job, zone),
     ];
   }
 
-  /** @param {Job} job */
-  actionsView(job) {
+  /** @param {Job} job @param {string} zone */
+  actionsView(job, zone) {
     const name = nameOf(job);
     /** @param {string} word @param {() => Promise<void>} action @param {string} [style] */
     const button = (word, action, style = '') =>
@@ -141,20 +131,20 @@ export class JobsPage {
     const switchOver = async () => {
       await setActive(this.path, job.id, !job.active);
       say(t(job.active ? 'job_paused' : 'job_resumed', { name }));
-      await this.read();
     };
-    const edit = () => askToEdit(this.path, { ...job, name }, this.page?.time_zone ?? '', () => this.read());
+    const edit = () => askToEdit(this.path, { ...job, name }, zone);
     const changes = html`${button('job_edit', edit)} ${button(job.active ? 'job_pause' : 'job_resume', switchOver)}
-      ${button('delete', async () => askToUnschedule(this.path, { id: job.id, name }, () => this.read()), 'bad')}`;
+      ${button('delete', async () => askToUnschedule(this.path, { id: job.id, name }), 'bad')}`;
     return html`${job.last_run ? button('job_runs', () => this.showRuns(job)) : nothing} ${isOwner() ? changes : nothing}`;
   }
 
   view() {
-    return html`${this.host.database?.jobs === false ? this.offView() : this.obstacleView()} ${this.jobsView()}`;
+    return html`${this.host.database?.jobs === false ? this.offView() : this.obstacleView()} ${this.list.view((page) => ('items' in page ? this.jobsView(page) : this.asleepView()))}`;
   }
 
   obstacleView() {
-    const obstacle = this.page?.obstacle;
+    const page = this.list.value;
+    const obstacle = page && 'obstacle' in page && page.obstacle;
     if (!obstacle) {
       return nothing;
     }
@@ -169,28 +159,21 @@ export class JobsPage {
     </section>`;
   }
 
-  jobsView() {
-    if (this.problem) {
-      return failedView(this.problem, () => this.open());
-    }
-    if (!this.page) {
-      return this.isLoading ? loadingView() : this.asleepView();
-    }
-    const { page } = this;
+  /** @param {Jobs} page */
+  jobsView(page) {
     const { time_zone: zone, items, total } = page;
-    const schedule = () => askToSchedule(this.path, page, () => this.read());
+    const schedule = () => askToSchedule(this.path, page);
     const create = isOwner() ? html`<button class="primary" @click=${schedule}>${t('job_create')}</button>` : nothing;
     if (total === 0) {
       return emptyView(t('jobs_none'), t('jobs_none_hint'), create);
     }
-    const rows = items.map((job) => this.row(job));
+    const rows = items.map((job) => this.row(job, zone));
     const ids = items.map(({ id }) => id);
     return html`<div class="row">
         <span class="hint">${t('jobs_zone', { zone })}</span>
-        <span><button class="quiet" @click=${() => this.read()}>${t('jobs_reload')}</button> ${create}</span>
+        <span><button class="quiet" @click=${() => this.wakeAndLoad(false)}>${t('jobs_reload')}</button> ${create}</span>
       </div>
-      <div class="jobs">${listView(HEADINGS, rows, ids)}</div>
-      ${total > LIMIT || this.offset > 0 ? this.pagesView(items.length, total) : nothing}`;
+      <div class="jobs">${listView(HEADINGS, rows, ids)}</div>`;
   }
 
   asleepView() {
@@ -198,16 +181,7 @@ export class JobsPage {
     return emptyView(
       next ? t('jobs_next', { moment: moment(next) }) : t('jobs_no_next'),
       t('jobs_asleep'),
-      html`<button class="primary" @click=${() => this.read()}>${t('jobs_wake')}</button>`,
+      html`<button class="primary" @click=${() => this.wakeAndLoad(true)}>${t('jobs_wake')}</button>`,
     );
-  }
-
-  /** @param {number} shown @param {number} total */
-  pagesView(shown, total) {
-    return html`<p class="hint">
-      ${t('jobs_shown', { shown: count(shown), total: count(total) })}
-      <button class="quiet small" ?disabled=${this.offset === 0} @click=${() => this.turnTo(this.offset - LIMIT)}>${t('jobs_previous_page')}</button>
-      <button class="quiet small" ?disabled=${this.offset + LIMIT >= total} @click=${() => this.turnTo(this.offset + LIMIT)}>${t('jobs_next_page')}</button>
-    </p>`;
   }
 }

@@ -2,12 +2,12 @@
 
 import { html, nothing } from 'lit-html';
 import { LoginList } from '../access/logins.js';
-import { get, pathOf, remove } from '../api/api.js';
+import { pathOf, remove } from '../api/api.js';
 import { isLost } from '../api/contact.js';
-import { poll } from '../api/polling.js';
 import { may } from '../api/rights.js';
+import { CursorList, pageById } from '../ui/cursor-list.js';
 import { ago, count, moment } from '../ui/format.js';
-import { ask, failedView, listView, loadingView, say, update } from '../ui/ui.js';
+import { ask, listView, say } from '../ui/ui.js';
 import { hasText, t } from '../ui/words.js';
 import './words-clients.js';
 
@@ -31,8 +31,6 @@ import './words-clients.js';
  */
 
 const REFRESH_MS = 5000;
-
-const LIMIT = 100;
 
 const HEADINGS = ['client_application', 'client_role', 'client_process', 'client_address', 'state', 'client_connected', 'client_last_request', 'actions'];
 
@@ -95,41 +93,19 @@ export class ClientsPage {
   constructor(host) {
     this.host = host;
     this.path = `${pathOf(host)}/clients`;
-    /** The page begins after the client with this ID. */
-    this.after = '';
-    /** @type {{items: Client[], total: number, missing_gateways: number} | undefined} */
-    this.page = undefined;
-    /** @type {unknown} */
-    this.problem = undefined;
-    this.asked = 0;
-    this.logins = new LoginList(pathOf(host), () => this.load());
+    /** @type {CursorList<{items: Client[], total: number, missing_gateways: number}>} */
+    this.clients = new CursorList((cursor) => pageById(this.path, {}, 'after', cursor), { everyMs: () => REFRESH_MS });
+    this.logins = new LoginList(pathOf(host));
   }
 
   open() {
-    this.stop = poll(() => this.load(), REFRESH_MS);
+    this.clients.open();
+    this.logins.open();
   }
 
   close() {
-    this.stop?.();
-  }
-
-  async load() {
-    const mine = ++this.asked;
-    this.logins.load();
-    try {
-      const page = await get(`${this.path}?limit=${LIMIT}&after=${this.after}`);
-      this.page = mine === this.asked ? page : this.page;
-      this.problem = undefined;
-    } catch (error) {
-      this.problem = error;
-    }
-    update();
-  }
-
-  /** @param {string} after */
-  turnTo(after) {
-    this.after = after;
-    this.load();
+    this.clients.close();
+    this.logins.close();
   }
 
   /** @param {Client} client */
@@ -142,8 +118,6 @@ export class ClientsPage {
       work: async () => {
         await remove(`${this.path}/${client.id}`);
         say(t('client_ended'));
-        this.load();
-        this.host.load();
       },
     });
   }
@@ -165,24 +139,15 @@ export class ClientsPage {
   }
 
   view() {
-    if (!this.page || this.problem) {
-      return this.problem ? failedView(this.problem, () => this.load()) : loadingView();
-    }
-    const { items, total, missing_gateways } = this.page;
+    return html`${this.clients.view((page) => this.clientsView(page))} ${this.logins.view()}`;
+  }
+
+  /** @param {{items: Client[], total: number, missing_gateways: number}} page */
+  clientsView({ items, total, missing_gateways }) {
     const rows = items.map((client) => this.row(client));
     const ids = items.map(({ id }) => id);
     return html`${awakeView(this.host.database?.awake_because)}
       ${missing_gateways ? html`<p class="problem">${t('clients_missing')}</p>` : nothing}
-      ${total ? listView(HEADINGS, rows, ids) : html`<section class="card"><p class="hint">${t('clients_none')}</p></section>`}
-      ${this.after || items.length < total ? this.pagesView(items, total) : nothing} ${this.logins.view()}`;
-  }
-
-  /** @param {Client[]} items @param {number} total */
-  pagesView(items, total) {
-    return html`<p class="hint">
-      ${t('clients_shown', { shown: count(items.length), total: count(total) })}
-      <button class="quiet small" ?disabled=${!this.after} @click=${() => this.turnTo('')}>${t('clients_first')}</button>
-      <button class="quiet small" ?disabled=${items.length < LIMIT} @click=${() => this.turnTo(items[LIMIT - 1].id)}>${t('clients_next')}</button>
-    </p>`;
+      ${total ? listView(HEADINGS, rows, ids) : html`<section class="card"><p class="hint">${t('clients_none')}</p></section>`}`;
   }
 }

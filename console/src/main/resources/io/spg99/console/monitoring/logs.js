@@ -1,20 +1,16 @@
 // What a database's servers have logged for its tenant, newest first; it grows by itself.
 
 import { html, nothing } from 'lit-html';
-import { get, pathOf } from '../api/api.js';
+import { pathOf } from '../api/api.js';
 import { moment } from '../ui/format.js';
 import * as live from '../api/live.js';
-import { emptyView, failedView, loadingView, update } from '../ui/ui.js';
+import { CursorList, pageById } from '../ui/cursor-list.js';
+import { emptyView } from '../ui/ui.js';
 import { t } from '../ui/words.js';
 import { periodOf, periodView } from './period.js';
 import './words-monitoring.js';
 
 /** @typedef {import('../api/types.js').LogLine} LogLine */
-
-const AT_ONCE = 200;
-
-/** More is a matter for the file. */
-const SHOWN = 2000;
 
 /** After the last letter typed. */
 const SEARCH_MS = 250;
@@ -29,11 +25,8 @@ export class LogsPage {
     this.name = name;
     /** The text and the period, as parameters of the API. @type {Record<string, string>} */
     this.filter = {};
-    /** Newest first. @type {LogLine[] | undefined} */
-    this.lines = undefined;
-    /** @type {unknown} */
-    this.problem = undefined;
-    this.more = false;
+    /** @type {CursorList<{items: LogLine[]}>} */
+    this.lines = new CursorList((cursor) => pageById(this.path, this.filter, 'before', cursor), { concerns: () => false });
     /** @type {EventSource | undefined} */
     this.source = undefined;
     /** @type {ReturnType<typeof setTimeout> | undefined} */
@@ -41,6 +34,7 @@ export class LogsPage {
   }
 
   open() {
+    this.lines.open();
     this.listen();
     // The browser gives up a stream after an error status, and does not notice one that died silently.
     this.unfollow = live.follow(({ kind }) => kind === live.MISSED && this.listen());
@@ -48,29 +42,18 @@ export class LogsPage {
 
   listen() {
     this.source?.close();
-    const { search = '', since = '', until = '' } = this.filter;
+    const { search = '' } = this.filter;
     // With a period, the stream would repeat all its lines.
     this.source = new EventSource(`${this.path}?${new URLSearchParams({ follow: 'true', search })}`);
-    // Told each time that it is connected: what came meanwhile is asked for.
-    this.source.onopen = () => this.load();
-    this.source.onmessage = (message) => {
-      const line = JSON.parse(message.data);
-      const time = Date.parse(line.at);
-      this.add(time < Date.parse(since) || time >= Date.parse(until) ? [] : [line]);
-      update();
-    };
-    this.source.onerror = () => {
-      if (!this.lines) {
-        this.load(); // it tells what is wrong
-      }
-    };
+    // Lines may have come while the stream was not connected.
+    this.source.onopen = this.source.onmessage = () => this.lines.refresh();
   }
 
   close() {
     clearTimeout(this.soon);
     this.unfollow?.();
     this.source?.close();
-    this.source = undefined;
+    this.lines.close();
   }
 
   search() {
@@ -82,33 +65,6 @@ export class LogsPage {
     return new URLSearchParams({ ...parameters, ...this.filter });
   }
 
-  /** @param {LogLine[]} found */
-  add(found) {
-    const known = new Map((this.lines ?? []).map((line) => [line.id, line]));
-    found.forEach((line) => known.set(line.id, line));
-    this.lines = [...known.values()].sort((one, other) => other.id - one.id).slice(0, SHOWN);
-  }
-
-  /** @param {number} [before] id of the oldest line that is shown */
-  async load(before) {
-    const filter = this.filter;
-    try {
-      const query = this.query({ limit: String(AT_ONCE), ...(before ? { before: String(before) } : {}) });
-      const { items } = await get(`${this.path}?${query}`);
-      if (filter !== this.filter || !this.source) {
-        return; // somebody looks for something else by now
-      }
-      this.add(items);
-      if (before || !this.more) {
-        this.more = items.length === AT_ONCE && (this.lines?.length ?? 0) < SHOWN;
-      }
-      this.problem = undefined;
-    } catch (error) {
-      this.problem = error;
-    }
-    update();
-  }
-
   /** @param {Event} event of the form */
   find(event) {
     event.preventDefault();
@@ -116,12 +72,9 @@ export class LogsPage {
     const search = String(form.get('search')).trim();
     clearTimeout(this.soon);
     this.soon = setTimeout(() => {
-      this.close();
       this.filter = { ...(search && { search }), ...periodOf(form) };
-      this.lines = undefined;
-      this.more = false;
-      this.open();
-      update();
+      this.lines.reset();
+      this.listen();
     }, SEARCH_MS);
   }
 
@@ -139,23 +92,18 @@ export class LogsPage {
         ${periodView()}
         <a href="${this.path}?${this.query({ format: 'text' })}" download>${t('download')}</a>
       </form>
-      ${this.linesView()}
+      ${this.lines.view(({ items }) => this.linesView(items))}
     </section>`;
   }
 
-  linesView() {
-    if (!this.lines) {
-      return this.problem ? failedView(this.problem, () => this.load()) : loadingView();
-    }
-    if (this.lines.length === 0) {
+  /** @param {LogLine[]} lines */
+  linesView(lines) {
+    if (lines.length === 0) {
       return Object.keys(this.filter).length > 0
         ? emptyView(t('no_match'), '')
         : emptyView(t('no_logs'), html`${t('no_logs_hint')}<br /><code>ALTER DATABASE "${this.name}" SET log_min_duration_statement = '200ms'</code>`);
     }
-    return html`<section class="card">
-      <ol class="lines" aria-label=${t('logs')}>${this.lines.map(lineView)}</ol>
-      ${this.more ? html`<button class="quiet" @click=${() => this.load(this.lines?.at(-1)?.id)}>${t('older')}</button>` : nothing}
-    </section>`;
+    return html`<section class="card"><ol class="lines" aria-label=${t('logs')}>${lines.map(lineView)}</ol></section>`;
   }
 }
 

@@ -2,9 +2,10 @@
 
 import { html, nothing } from 'lit-html';
 import { get, pathOf } from '../api/api.js';
+import { Loader } from '../api/loader.js';
 import { bytes, Chart, millis, percent, plain } from './charts.js';
 import { moment } from '../ui/format.js';
-import { emptyView, failedView, loadingView, update } from '../ui/ui.js';
+import { emptyView, loadedView, update } from '../ui/ui.js';
 import { t } from '../ui/words.js';
 
 /** @typedef {import('../api/types.js').Metrics} Metrics */
@@ -16,8 +17,9 @@ const CHOSEN = 'spg99.range';
 const SOON_MS = 10_000;
 const LATER_MS = 60_000;
 
-/** Wakes that are drawn; the table has all. */
+/** The numbers of wakes that are drawn, and that the API sends at most. */
 const WAKES = 8;
+const MOST_WAKES = 100;
 
 /** Parts of a wake, in the order in which they begin. */
 const PHASES = ['persist', 'establish', 'image', 'files', 'wal', 'postgres', 'configure', 'follow'];
@@ -120,66 +122,35 @@ export class MetricsPart {
     this.path = `${pathOf({ tenant, name })}/metrics`;
     const before = localStorage.getItem(CHOSEN) ?? '';
     this.range = RANGES.includes(before) ? before : RANGES[0];
-    /** @type {Metrics | undefined} */
-    this.metrics = undefined;
-    /** @type {unknown} */
-    this.problem = undefined;
+    /** @type {Loader<Metrics>} */
+    this.metrics = new Loader(() => get(`${this.path}?range=${this.range}`), {
+      everyMs: (metrics) => ((metrics?.step_seconds ?? 0) > 10 ? LATER_MS : SOON_MS),
+      concerns: () => false,
+      // The charts' elements are in the page two frames later.
+      loaded: () => requestAnimationFrame(() => requestAnimationFrame(this.redraw)),
+    });
     this.charts = CHARTS.map(() => new Chart());
     /** Charts whose tables are open. @type {Set<string>} */
     this.tables = new Set();
-    this.asked = 0;
-    /** @type {ReturnType<typeof setTimeout> | undefined} */
-    this.soon = undefined;
     this.redraw = () => this.draw();
     this.looks = new MutationObserver(this.redraw);
   }
 
   open() {
-    this.load();
+    this.metrics.open();
     this.looks.observe(document.documentElement, { attributeFilter: ['data-theme', 'lang'] });
     matchMedia('(prefers-color-scheme: dark)').addEventListener('change', this.redraw);
   }
 
   close() {
-    this.asked = -1;
-    clearTimeout(this.soon);
+    this.metrics.close();
     this.looks.disconnect();
     matchMedia('(prefers-color-scheme: dark)').removeEventListener('change', this.redraw);
     this.charts.forEach((chart) => chart.close());
   }
 
-  async load() {
-    clearTimeout(this.soon);
-    const mine = ++this.asked;
-    try {
-      const metrics = await get(`${this.path}?range=${this.range}`);
-      if (mine !== this.asked) {
-        return;
-      }
-      this.metrics = metrics;
-      this.problem = undefined;
-    } catch (error) {
-      if (mine !== this.asked) {
-        return;
-      }
-      this.problem = error;
-    }
-    this.soon = setTimeout(() => this.loadIfSeen(), (this.metrics?.step_seconds ?? 0) > 10 ? LATER_MS : SOON_MS);
-    update();
-    // When the charts' elements are in the page.
-    requestAnimationFrame(() => requestAnimationFrame(this.redraw));
-  }
-
-  loadIfSeen() {
-    if (document.hidden) {
-      this.soon = setTimeout(() => this.loadIfSeen(), SOON_MS);
-    } else {
-      this.load();
-    }
-  }
-
   draw() {
-    const metrics = this.metrics;
+    const metrics = this.metrics.value;
     if (!metrics) {
       return;
     }
@@ -202,7 +173,7 @@ export class MetricsPart {
           })),
         })
         .catch((error) => {
-          this.problem = error;
+          this.metrics.problem = error;
           update();
         });
     });
@@ -215,15 +186,14 @@ export class MetricsPart {
         </div>
         <p class="hint">${t('m_background')}</p>
       </div>
-      ${this.metrics ? this.chartsView(this.metrics) : this.problem ? failedView(this.problem, () => this.load()) : loadingView()}`;
+      ${loadedView(this.metrics, (metrics) => this.chartsView(metrics))}`;
   }
 
   /** @param {string} range */
   choose(range) {
     this.range = range;
     localStorage.setItem(CHOSEN, range);
-    this.load();
-    update();
+    this.metrics.reset();
   }
 
   /** @param {Metrics} metrics */
@@ -301,7 +271,7 @@ export class MetricsPart {
           i > 0 ? nothing : phases.filter((phase) => phase in took).map((phase) => row(t(`w_${phase}`), took[phase], 'phase')),
         ])}
       </ol>
-      <p class="hint">${t('m_wakes_hint')}</p>
+      <p class="hint">${t('m_wakes_hint')} ${wakes.length >= MOST_WAKES ? t('m_wakes_newest', { count: MOST_WAKES }) : nothing}</p>
       <details @toggle=${this.toggle('m_wakes')}>
         <summary>${t('m_table')}</summary>
         ${this.tables.has('m_wakes')

@@ -6,7 +6,8 @@ import { isLost } from '../api/contact.js';
 import { ago, count, milliseconds, moment } from '../ui/format.js';
 import { withStyle } from '../ui/later.js';
 import { may, mayRunSql } from '../api/rights.js';
-import { ask, attempt, byKey, emptyView, failedView, loadingView, say, update } from '../ui/ui.js';
+import { PagedList } from '../ui/paged-list.js';
+import { ask, attempt, byKey, emptyView, loadedView, loadingView, say, update } from '../ui/ui.js';
 import { t } from '../ui/words.js';
 import './words-monitoring.js';
 
@@ -14,8 +15,6 @@ import './words-monitoring.js';
 /** @typedef {import('../api/types.js').RunningQuery} RunningQuery */
 
 const REFRESH_MS = 5000;
-
-const LIMIT = 200;
 
 /** The empty one is all time. */
 const PERIODS = ['15m', '1h', '24h', '7d', '30d', ''];
@@ -45,61 +44,44 @@ export class QueriesPage {
   constructor(tenant, name) {
     this.database = pathOf({ tenant, name });
     this.path = `${this.database}/queries`;
-    /** @type {Queries | undefined} */
-    this.queries = undefined;
-    /** @type {unknown} */
-    this.problem = undefined;
     this.sorted = COLUMNS[0];
     this.period = '';
     this.ofPlatform = false;
-    this.asked = 0;
-    this.isOpen = false;
-    /** @type {ReturnType<typeof setTimeout> | undefined} */
-    this.soon = undefined;
+    this.queries = new PagedList((page) => this.read(page), { everyMs: () => REFRESH_MS });
   }
 
   open() {
-    this.isOpen = true;
-    this.load();
+    this.queries.open();
   }
 
   close() {
-    this.isOpen = false;
-    clearTimeout(this.soon);
+    this.queries.close();
   }
 
-  async load() {
-    clearTimeout(this.soon);
-    const mine = ++this.asked;
-    const query = `limit=${LIMIT}${this.period && `&since=${this.period}`}${this.ofPlatform ? '&platform=true' : ''}`;
-    try {
-      const queries = await get(`${this.path}?${query}`);
-      if (mine === this.asked) {
-        this.queries = queries;
-        this.problem = undefined;
-      }
-    } catch (error) {
-      this.problem = error;
-    }
-    if (this.isOpen) {
-      clearTimeout(this.soon);
-      this.soon = setTimeout(() => this.load(), document.hidden ? REFRESH_MS * 12 : REFRESH_MS);
-      update();
-    }
+  /** Returns the parameters that select the statistics. */
+  filter() {
+    return `platform=${this.ofPlatform}${this.period && `&since=${this.period}`}`;
   }
 
-  /** @param {{period?: string, ofPlatform?: boolean}} wanted */
+  /** @param {URLSearchParams} page @returns {Promise<Queries & {filter: string}>} */
+  async read(page) {
+    const filter = this.filter();
+    return { ...(await get(`${this.path}?${filter}&sort=${this.sorted}&${page}`)), filter };
+  }
+
+  /** @param {{period?: string, ofPlatform?: boolean, sorted?: string}} wanted */
   choose(wanted) {
     Object.assign(this, wanted);
+    // A period has no maximum.
+    this.sorted = this.period && this.sorted === 'max_ms' ? COLUMNS[0] : this.sorted;
+    this.queries.turnTo(0);
     update();
-    this.load();
   }
 
   /** @param {RunningQuery} query @param {'cancel' | 'end'} action */
   async interrupt(query, action) {
     await post(`${this.path}/${encodeURIComponent(query.id)}/${action}`);
     say(t(action === 'cancel' ? 'query_cancelled' : 'session_ending'));
-    await this.load();
   }
 
   /** A session without a running statement can only be ended. @param {RunningQuery} query */
@@ -128,21 +110,22 @@ export class QueriesPage {
   }
 
   view() {
-    if (!this.queries) {
-      return this.problem ? failedView(this.problem, () => this.load()) : loadingView();
-    }
-    return html`${this.runningView(this.queries)} ${this.filtersView(this.queries)} ${this.statisticsView(this.queries)}`;
+    return loadedView(this.queries, (queries) => {
+      const isChosen = queries.filter === this.filter();
+      return html`${this.runningView(queries)} ${this.filtersView(isChosen ? queries : undefined)}
+        ${isChosen ? html`${this.statisticsView(queries)} ${this.queries.pagesView(queries)}` : loadingView()}`;
+    });
   }
 
-  /** The hint describes the figures that are shown, which lag behind a choice. @param {Queries} queries */
-  filtersView({ since }) {
+  /** @param {Queries} [queries] */
+  filtersView(queries) {
     /** @param {string} period */
     const chip = (period) =>
       html`<button class="chip" aria-pressed=${period === this.period} @click=${() => this.choose({ period })}>${t(period ? `r_${period}` : 'all_time')}</button>`;
     return html`<div class="filters">
       <div class="chips" role="group" aria-label=${t('period')}>${PERIODS.map(chip)}</div>
       <label class="check"><input type="checkbox" .checked=${this.ofPlatform} @change=${() => this.choose({ ofPlatform: !this.ofPlatform })} />${t('with_platform')}</label>
-      <small class="period">${since ? t('figures_since', { moment: moment(since) }) : t('figures_all')}</small>
+      <small class="period">${queries && (queries.since ? t('figures_since', { moment: moment(queries.since) }) : t('figures_all'))}</small>
     </div>`;
   }
 
@@ -181,12 +164,6 @@ export class QueriesPage {
       return emptyView(t(since ? 'none_in_period' : 'no_statistics'), t('no_statistics_hint'));
     }
     const columns = COLUMNS.filter((column) => column in items[0]);
-    const sorted = columns.includes(this.sorted) ? this.sorted : columns[0];
-    const rows = items.toSorted((one, other) => (other[sorted] ?? 0) - (one[sorted] ?? 0));
-    const sortBy = (/** @type {typeof COLUMNS[number]} */ column) => () => {
-      this.sorted = column;
-      update();
-    };
     return html`<table class="list statistics">
       <thead>
         <tr>
@@ -195,8 +172,8 @@ export class QueriesPage {
             columns,
             (column) => column,
             (column) =>
-              html`<th scope="col" aria-sort=${column === sorted ? 'descending' : nothing}>
-                <button @click=${sortBy(column)}>${t(`q_${column}`)}</button>
+              html`<th scope="col" aria-sort=${column === this.sorted ? 'descending' : nothing}>
+                <button @click=${() => this.choose({ sorted: column })}>${t(`q_${column}`)}</button>
               </th>`,
           )}
           <th scope="col"><span class="unseen">${t('actions')}</span></th>
@@ -204,7 +181,7 @@ export class QueriesPage {
       </thead>
       <tbody>
         ${byKey(
-          rows,
+          items,
           ({ id }) => id,
           (item) =>
             html`<tr>

@@ -2,23 +2,23 @@
 
 import { html, nothing, svg } from 'lit-html';
 import { get, serverTime } from '../api/api.js';
+import { Loader } from '../api/loader.js';
 import { bytes } from './charts.js';
 import { moment, size } from '../ui/format.js';
-import { pagesView } from '../ui/paged-list.js';
+import { PagedList } from '../ui/paged-list.js';
 import { localText } from '../api/local-time.js';
-import { byKey, emptyView, failedView, isBadLabel, labelFilterView, labelsView, loadingView, update } from '../ui/ui.js';
+import { byKey, emptyView, isBadLabel, labelFilterView, labelsView, loadedView, loadingView } from '../ui/ui.js';
 import { hasText, language, t } from '../ui/words.js';
 
 /** @typedef {import('../api/types.js').Usage} Usage */
 /** @typedef {import('../api/types.js').Used} Used */
-/** @typedef {Usage & {label: string, offset: number}} Report */
 
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
 const REFRESH_MS = 60_000;
 
-/** The API's largest page. */
-const SHOWN = 500;
+/** So many databases are shown while the totals are added up. */
+const FIRST_ROWS = 20;
 
 /** Longer times come by the day. */
 const HOURS_SHOWN_MS = 2 * DAY_MS;
@@ -47,83 +47,59 @@ export class UsagePage {
   constructor(query) {
     this.time = 'u_month';
     this.label = query.getAll('label').join(',');
-    this.offset = 0;
-    /** It keeps the label and the offset of its request. @type {Report | undefined} */
-    this.usage = undefined;
-    /** @type {unknown} */
-    this.problem = undefined;
-    this.asked = 0;
-    /** @type {ReturnType<typeof setTimeout> | undefined} */
-    this.soon = undefined;
+    /** @type {PagedList<Usage>} */
+    this.usage = new PagedList((page) => get(`/v2/account/usage?${this.query()}&${page}`), { everyMs: () => REFRESH_MS, concerns: () => false });
+    /** The totals read all databases, which can take seconds. These rows come at once. @type {Loader<{items: Used[]}>} */
+    this.firstRows = new Loader(() => get(`/v2/account/usage/databases?${this.query()}&limit=${FIRST_ROWS}`), { concerns: () => false });
   }
 
   open() {
-    this.load();
+    this.firstRows.open();
+    this.usage.open();
   }
 
   close() {
-    this.asked = -1;
-    clearTimeout(this.soon);
+    this.firstRows.close();
+    this.usage.close();
   }
 
-  /** @param {{time?: string, label?: string, offset?: number}} wanted */
-  look(wanted) {
-    Object.assign(this, { offset: 0, problem: undefined }, wanted);
-    history.replaceState(null, '', `#/usage${this.label ? `?${new URLSearchParams({ label: this.label })}` : ''}`);
-    this.load(true);
-    update();
-  }
-
-  /** @param {boolean} [isNew] whether the shown figures answer another question, so that they must not outlast a failure */
-  async load(isNew = false) {
-    clearTimeout(this.soon);
-    const mine = ++this.asked;
+  query() {
     const { from, to } = TIMES[this.time]();
-    const { label, offset } = this;
-    const query = new URLSearchParams({
-      from: from.toISOString(),
-      ...(to ? { to: to.toISOString() } : {}),
-      ...(label ? { label } : {}),
-      limit: String(SHOWN),
-      offset: String(offset),
-    });
-    try {
-      const usage = await get(`/v2/account/usage?${query}`);
-      if (mine !== this.asked) {
-        return;
-      }
-      this.usage = { ...usage, label, offset };
-      this.problem = undefined;
-    } catch (error) {
-      if (mine !== this.asked) {
-        return;
-      }
-      this.problem = error;
-      this.usage = isNew ? undefined : this.usage;
-    }
-    this.soon = setTimeout(() => this.load(), REFRESH_MS);
-    update();
+    return new URLSearchParams({ from: from.toISOString(), ...(to ? { to: to.toISOString() } : {}), ...(this.label ? { label: this.label } : {}) });
+  }
+
+  /** @param {{time?: string, label?: string}} wanted */
+  look(wanted) {
+    Object.assign(this, wanted);
+    history.replaceState(null, '', `#/usage${this.label ? `?${new URLSearchParams({ label: this.label })}` : ''}`);
+    this.usage.offset = 0;
+    this.firstRows.reset();
+    this.usage.reset();
   }
 
   view() {
-    const failed = () => (isBadLabel(this.label, this.problem) ? nothing : failedView(this.problem, () => this.load()));
+    const { problem } = this.usage;
     return html`<header class="title"><h1>${t('usage')}</h1></header>
       <div class="filters">
         <div class="chips" role="group" aria-label=${t('m_range')}>
           ${Object.keys(TIMES).map((time) => html`<button class="chip" aria-pressed=${time === this.time} @click=${() => this.look({ time })}>${t(time)}</button>`)}
         </div>
-        ${labelFilterView(this.label, this.problem, (label) => this.look({ label }))}
+        ${labelFilterView(this.label, problem, (label) => this.look({ label }))}
       </div>
-      ${this.usage ? this.usageView(this.usage) : this.problem ? failed() : loadingView()}`;
+      ${isBadLabel(this.label, problem) ? nothing : loadedView(this.usage, (usage) => this.usageView(usage), () => this.waitingView())}`;
   }
 
-  /** @param {Report} usage */
+  waitingView() {
+    const rows = this.firstRows.value?.items ?? [];
+    return rows.length > 0 ? html`<p class="card" role="status">${t('u_adding_up')}</p>${listView(t('databases'), rows)}` : loadingView();
+  }
+
+  /** The API pages both lists by one offset. @param {Usage & {offset: number}} usage */
   usageView(usage) {
-    const { plan, limits, label, offset, tenants, databases } = usage;
+    const { plan, limits, offset, tenants, databases } = usage;
+    const { label } = this;
     // Limits are those of a month, and of all databases.
     const month = this.time === 'u_month' && !label ? limits : null;
-    /** The API pages both lists by one offset. @param {Used[]} rows @param {number} total */
-    const pages = (rows, total) => pagesView({ offset, shown: rows.length, total }, SHOWN, (wanted) => this.look({ offset: wanted }));
     /** @param {string} name @param {string} value @param {number} used @param {number} [limit] @param {string} [of] */
     const figure = (name, value, used, limit, of) =>
       html`<div>
@@ -149,8 +125,8 @@ export class UsagePage {
               <h2>${t('u_egress')}</h2>
               ${barsView(usage, (one) => one.egress_bytes, bytes)}
             </section>
-            ${usage.total_tenants > 1 && tenants.length > 0 ? html`${listView(t('tenants'), tenants)} ${pages(tenants, usage.total_tenants)}` : nothing}
-            ${listView(t('databases'), databases)} ${pages(databases, usage.total)}`}`;
+            ${usage.total_tenants > 1 && tenants.length > 0 ? html`${listView(t('tenants'), tenants)} ${this.usage.pagesView({ offset, total: usage.total_tenants })}` : nothing}
+            ${listView(t('databases'), databases)} ${this.usage.pagesView(usage)}`}`;
   }
 }
 

@@ -2,10 +2,11 @@
 
 import { html } from 'lit-html';
 import { pathOf } from '../api/api.js';
+import { Loader } from '../api/loader.js';
 import { mayWrite } from '../api/rights.js';
 import { readCatalog, transact, wakeView } from '../data/session.js';
 import { quoted } from '../data/statements.js';
-import { attempt, emptyView, failedView, listView, say, update, valueOf } from '../ui/ui.js';
+import { attempt, emptyView, listView, loadedView, say, update, valueOf } from '../ui/ui.js';
 import { t } from '../ui/words.js';
 
 /** @typedef {{name: string, version: string, isEnabled: boolean, comment: string}} Extension */
@@ -24,25 +25,19 @@ export class ExtensionsPage {
    */
   constructor(tenant, name) {
     this.path = pathOf({ tenant, name });
-    /** @type {Extension[] | undefined} */
-    this.extensions = undefined;
-    /** @type {unknown} */
-    this.problem = undefined;
+    /** @type {Loader<Extension[]>} */
+    this.extensions = new Loader(async () => (await readCatalog(this.path, [{ query: EXTENSIONS }]))[0], { onlyAfter: /\/sql$/ });
     this.searched = '';
     this.isEnabling = false;
   }
 
-  async open() {
-    try {
-      [this.extensions] = await readCatalog(this.path, [{ query: EXTENSIONS }]);
-      this.problem = undefined;
-    } catch (error) {
-      this.problem = error;
-    }
-    update();
+  open() {
+    this.extensions.open();
   }
 
-  close() {}
+  close() {
+    this.extensions.close();
+  }
 
   search() {
     /** @type {HTMLElement | null} */ (document.querySelector('main input[type=search]'))?.focus();
@@ -57,21 +52,20 @@ export class ExtensionsPage {
       say(t('extension_enabled_now', { name }));
     });
     this.isEnabling = false;
-    await this.open();
+    update();
   }
 
   view() {
-    if (this.problem) {
-      return failedView(this.problem, () => this.open());
-    }
-    if (!this.extensions) {
-      return wakeView(true);
-    }
+    return loadedView(this.extensions, (all) => this.extensionsView(all), () => wakeView(true));
+  }
+
+  /** @param {Extension[]} all */
+  extensionsView(all) {
     const onSearch = (/** @type {Event} */ event) => {
       this.searched = valueOf(event).trim().toLowerCase();
       update();
     };
-    const found = this.extensions.filter(({ name, comment }) => `${name} ${comment}`.toLowerCase().includes(this.searched));
+    const found = all.filter(({ name, comment }) => `${name} ${comment}`.toLowerCase().includes(this.searched));
     const rows = found
       .map(({ name, version, isEnabled, comment }) => [
         name,

@@ -3,12 +3,12 @@
 
 import { html, nothing } from 'lit-html';
 import { access, certificateNote, plainUrl } from '../access/connect.js';
-import { get, pathOf } from '../api/api.js';
-import { mayRunSql } from '../api/rights.js';
+import { Loader } from '../api/loader.js';
 import { loadGroups, placementView } from '../cluster/groups.js';
+import { credentialsLoader } from '../databases/connect-card.js';
 import { count, milliseconds, size } from '../ui/format.js';
 import { profileText } from '../ui/profiles.js';
-import { copyButton, listView, update } from '../ui/ui.js';
+import { copyButton, listView, loadedView } from '../ui/ui.js';
 import { t } from '../ui/words.js';
 import { SettingsForm } from './settings-form.js';
 import './words-replication.js';
@@ -58,29 +58,21 @@ export class ReplicationPage {
   constructor(host) {
     this.host = host;
     this.form = new SettingsForm(host);
-    /** @type {import('../api/types.js').DatabaseCredentials | undefined} */
-    this.credentials = undefined;
-    /** @type {import('../cluster/groups.js').Group[]} */
-    this.groups = [];
+    /** Without them, the page shows the DSN that has no password. */
+    this.credentials = credentialsLoader(host);
+    this.groups = new Loader(loadGroups);
   }
 
-  /** Without credentials the page shows the DSN that has no password. */
-  async open() {
-    this.form.load();
-    this.loadGroups();
-    if (mayRunSql()) {
-      this.credentials = await get(`${pathOf(this.host)}/credentials`).catch(() => undefined);
-      update();
-    }
+  open() {
+    this.form.open();
+    this.credentials.open();
+    this.groups.open();
   }
 
   close() {
     this.form.close();
-  }
-
-  async loadGroups() {
-    this.groups = await loadGroups();
-    update();
+    this.credentials.close();
+    this.groups.close();
   }
 
   view() {
@@ -90,7 +82,11 @@ export class ReplicationPage {
       const settings = groups.flatMap(([name, members]) => members.filter((setting) => name === 'replication' || setting.name in states));
       return html`<h2 class="unseen">${t('settings_replication')}</h2>
         ${settings.map((setting) => html`<section class="card single">${this.form.rowView(database, setting)} ${states[setting.name] ?? nothing}</section>`)}
-        ${placementView(database, this.groups, () => this.host.load())}`;
+        ${loadedView(
+          this.groups,
+          (all) => placementView(database, all),
+          () => nothing,
+        )}`;
     });
   }
 
@@ -99,9 +95,10 @@ export class ReplicationPage {
     if (!withoutPassword) {
       return nothing;
     }
-    const login = this.credentials && access(this.credentials, `${name}.read`, false);
+    const credentials = this.credentials.value;
+    const login = credentials && access(credentials, `${name}.read`, false);
     const dsn = login ? plainUrl(login) : withoutPassword;
-    const shown = this.credentials ? dsn.replace(this.credentials.pg_password, '••••••••') : dsn;
+    const shown = credentials ? dsn.replace(credentials.pg_password, '••••••••') : dsn;
     return html`<dl class="figures">
         <div><dt>${t('replicas_running')}</dt><dd>${count(running)}</dd></div>
         ${lagView(lag)}

@@ -3,12 +3,13 @@
 import { html, nothing } from 'lit-html';
 import { live as asTyped } from 'lit-html/directives/live.js';
 import { ApiError, get, getTagged, patch, pathOf, serverTime } from '../api/api.js';
+import { Loader } from '../api/loader.js';
 import { may } from '../api/rights.js';
 import { parseExpiry } from '../history/moments.js';
 import { expiryOf, saveRetention, saveSchedule } from '../history/retention.js';
 import { moment } from '../ui/format.js';
 import { PROFILES, profileText } from '../ui/profiles.js';
-import { ask, failedView, loadingView, Refusal, say, update, why } from '../ui/ui.js';
+import { ask, loadedView, Refusal, say, update, why } from '../ui/ui.js';
 import { hasText, t } from '../ui/words.js';
 import { DEFAULT, defaultLimits, fieldValue, grouped, sentValue } from './setting-values.js';
 import './words-settings.js';
@@ -31,10 +32,8 @@ export class SettingsForm {
     this.host = host;
     /** With the ID, a change cannot reach another database that has taken the name. */
     this.path = pathOf({ tenant: host.tenant, name: host.id });
-    /** @type {{items: Setting[], postgres_versions?: number[]} | undefined} */
-    this.offered = undefined;
-    /** Why the settings could not be listed. @type {unknown} */
-    this.problem = undefined;
+    /** @type {Loader<{items: Setting[], postgres_versions?: number[]}>} */
+    this.offered = new Loader(() => get('/v2/database-settings'), { concerns: () => false });
     /** The fields that differ from the database. @type {Map<string, string | boolean>} */
     this.changes = new Map();
     /** The tag of the settings that the user saw at the first change. */
@@ -46,16 +45,12 @@ export class SettingsForm {
     this.refusal = '';
   }
 
-  async load() {
-    try {
-      this.offered = await get('/v2/database-settings');
-    } catch (error) {
-      this.problem = error;
-    }
-    update();
+  open() {
+    this.offered.open();
   }
 
   close() {
+    this.offered.close();
     if (this.changes.size > 0 && !this.isSaving) {
       say(t('left_unsaved'), true);
     }
@@ -117,7 +112,7 @@ export class SettingsForm {
   async confirm(database, settings, send) {
     const [retention, schedule] = ['history_retention', 'point_schedule'].map((setting) => {
       const typed = String(settings[setting] ?? '');
-      return typed.trim().toLowerCase() === DEFAULT ? this.offered?.items.find(({ name }) => name === setting)?.default : typed;
+      return typed.trim().toLowerCase() === DEFAULT ? this.offered.value?.items.find(({ name }) => name === setting)?.default : typed;
     });
     const last = () => (schedule ? saveSchedule(database, schedule, send) : send());
     const next = () => (retention ? saveRetention(database, retention, last) : last());
@@ -152,12 +147,12 @@ export class SettingsForm {
     const now = await getTagged(this.path).catch(() => {
       throw this.isUnanswered ? new Refusal(`${why(error)} ${t('save_unknown')}`) : error;
     });
-    if (this.offered?.items.every((setting) => !sent.has(setting.name) || sent.get(setting.name) === fieldValue(now.value, setting))) {
+    if (this.offered.answer?.items.every((setting) => !sent.has(setting.name) || sent.get(setting.name) === fieldValue(now.value, setting))) {
       this.showSaved(now, sent);
     } else if (now.tag === this.tag) {
       throw new Refusal(`${why(error)} ${t('save_missing')}`);
     } else {
-      this.host.show(now.value, now.tag);
+      this.host.record.show(now);
       this.discard();
       // The server writes a value in its own way, so only the user can tell whether it is theirs.
       say(t(this.isUnanswered ? 'changed_unanswered' : 'changed_meanwhile'), true);
@@ -171,19 +166,18 @@ export class SettingsForm {
     this.changes = new Map([...this.changes].filter(([name, typed]) => typed !== sent.get(name)));
     this.tag = tag;
     this.isUnanswered = false;
-    this.host.show(value, tag);
-    // This also outdates a load that began before the change.
-    this.host.load();
+    this.host.record.show({ value, tag });
     say(t('saved'));
   }
 
   /** @param {(database: Database, groups: [string, Setting[]][]) => unknown} fieldsView */
   view(fieldsView) {
     const { database } = this.host;
-    if (!database || !this.offered) {
-      return this.problem ? failedView(this.problem, () => this.load()) : loadingView();
-    }
-    const declared = this.offered.items;
+    return database && loadedView(this.offered, ({ items }) => this.formView(database, items, fieldsView));
+  }
+
+  /** @param {Database} database @param {Setting[]} declared @param {Parameters<SettingsForm['view']>[0]} fieldsView */
+  formView(database, declared, fieldsView) {
     const onSubmit = (/** @type {SubmitEvent} */ event) => {
       event.preventDefault();
       this.save(database);

@@ -20,7 +20,7 @@ export class SettingsPage {
   }
 
   open() {
-    this.form.load();
+    this.form.open();
   }
 
   close() {
@@ -53,7 +53,7 @@ export class SettingsPage {
   /** @param {Database} database */
   versionView(database) {
     const version = database.postgres_version;
-    const newest = this.form.offered?.postgres_versions?.at(-1) ?? 0;
+    const newest = this.form.offered.value?.postgres_versions?.at(-1) ?? 0;
     const upgrade = () => attempt(async () => (await import('./upgrading.js')).askToUpgrade(database, newest));
     if (!version) {
       return nothing;

@@ -6,6 +6,7 @@ import { pathOf, post } from '../api/api.js';
 import { awaitEnd } from '../api/outcome.js';
 import { ask, Refusal, say } from '../ui/ui.js';
 import { t } from '../ui/words.js';
+import './words-settings.js';
 
 /** @typedef {import('../api/types.js').Loss} Loss */
 /** @typedef {{name: string, version: number}} Names */

@@ -1,9 +1,13 @@
 // The notice above every page, while the platform is lost or degraded.
 
 import { html, nothing } from 'lit-html';
-import { contact, isLost } from '../api/contact.js';
+import { contact, isLost, onContactChange } from '../api/contact.js';
 import { moment } from './format.js';
+import { update } from './ui.js';
 import { hasText, t } from './words.js';
+
+// After a failure, each problem has the general title.
+onContactChange(() => contact.health?.problems?.length && import('./words-problems.js').then(update, () => {}));
 
 /** @param {boolean} offersCluster whether the key may see the Cluster page, and another page is open */
 export function noticeView(offersCluster) {

@@ -1,70 +1,86 @@
 // A list of the API that is shown one page at a time.
 
 import { html, nothing } from 'lit-html';
-import { get } from '../api/api.js';
-import { failedView, loadingView, update } from './ui.js';
+import { Loader } from '../api/loader.js';
+import { count } from './format.js';
+import { loadedView } from './ui.js';
 import { t } from './words.js';
 
-const SHOWN = 100;
+export const PAGE_ROWS = 100;
 
-/** @template T */
-export class PagedList {
-  /** @param {string} path */
-  constructor(path) {
-    this.path = path;
-    this.offset = 0;
-    /** @type {{items: T[], total: number, offset: number} | undefined} */
-    this.page = undefined;
-    /** @type {unknown} */
-    this.problem = undefined;
-    /** Counts the requests, so that a late answer to an earlier one is ignored. */
-    this.requests = 0;
+/**
+ * Reads pages by `limit` and `offset`.
+ *
+ * @template {{total: number}} P
+ * @extends {Loader<P & {offset: number}>}
+ */
+export class PagedList extends Loader {
+  offset = 0;
+
+  /**
+   * @param {(page: URLSearchParams) => Promise<P>} read
+   * @param {import('../api/loader.js').Options<P & {offset: number}> & {rows?: number}} [options]
+   */
+  constructor(read, { rows = PAGE_ROWS, ...options } = {}) {
+    /** If the list has shrunk, its last page replaces an empty one. @param {number} offset @returns {Promise<P & {offset: number}>} */
+    const readFrom = async (offset) => {
+      const page = await read(new URLSearchParams({ limit: String(rows), offset: String(offset) }));
+      return offset > 0 && offset >= page.total ? readFrom(lastOffset(page.total, rows)) : { ...page, offset };
+    };
+    super(() => readFrom(this.offset), options);
+    this.rows = rows;
   }
 
-  /** @param {number} offset @returns {Promise<void>} */
-  async load(offset = this.offset) {
-    const request = ++this.requests;
+  /** @param {P & {offset: number}} page */
+  show(page) {
+    this.offset = page.offset;
+    super.show(page);
+  }
+
+  /** @param {number} offset @param {number} [waitMs] */
+  turnTo(offset, waitMs) {
     this.offset = offset;
-    try {
-      const page = await get(`${this.path}?limit=${SHOWN}&offset=${offset}`);
-      if (request !== this.requests) {
-        return;
-      }
-      if (page.items.length === 0 && offset > 0) {
-        return await this.load(offset - SHOWN);
-      }
-      this.page = page;
-      this.problem = undefined;
-    } catch (error) {
-      this.problem = error;
-    }
-    update();
+    return this.load(waitMs);
   }
 
-  /** @param {(items: T[]) => unknown} itemsView */
-  view(itemsView) {
-    if (this.problem || !this.page) {
-      return this.problem ? failedView(this.problem, () => this.load()) : loadingView();
-    }
-    const { items, total, offset } = this.page;
-    return html`${itemsView(items)} ${pagesView({ offset, shown: items.length, total }, SHOWN, (wanted) => this.load(wanted))}`;
+  /** @param {(page: P) => unknown} pageView */
+  view(pageView) {
+    return loadedView(this, (page) => html`${pageView(page)} ${this.pagesView(page)}`);
   }
+
+  /** @param {{offset: number, total: number}} page */
+  pagesView({ offset, total }) {
+    const { rows } = this;
+    const end = Math.min(offset + rows, total);
+    /** @param {boolean} exists @param {number} wanted */
+    const turn = (exists, wanted) => (exists ? () => this.turnTo(wanted) : undefined);
+    return pagesView(t('range', { from: count(offset + 1), to: count(end), total: count(total) }), {
+      first: turn(offset > 0, 0),
+      previous: turn(offset > 0, Math.max(0, offset - rows)),
+      next: turn(end < total, end),
+      last: turn(end < total, lastOffset(total, rows)),
+    });
+  }
+}
+
+/** @param {number} total @param {number} rows of a full page */
+function lastOffset(total, rows) {
+  return Math.max(0, Math.ceil(total / rows) - 1) * rows;
 }
 
 /**
  * Says which part of a list is shown, and turns its pages. A whole list needs neither.
  *
- * @param {{offset: number, shown: number, total: number}} page
- * @param {number} limit the rows of a full page
- * @param {(offset: number) => void} turn
+ * @param {string} range
+ * @param {Partial<Record<'first' | 'previous' | 'next' | 'last', () => unknown>>} turns a name without a function is a disabled button
  */
-export function pagesView({ offset, shown, total }, limit, turn) {
-  const end = offset + shown;
-  return total > shown
-    ? html`<footer class="pages">
-        <span>${t('range', { from: Math.min(offset + 1, end), to: end, total })}</span>
-        <button class="quiet small" aria-label=${t('previous')} ?disabled=${offset === 0} @click=${() => turn(Math.max(0, offset - limit))}>←</button>
-        <button class="quiet small" aria-label=${t('next')} ?disabled=${end >= total} @click=${() => turn(offset + limit)}>→</button>
-      </footer>`
+export function pagesView(range, turns) {
+  /** @param {keyof typeof turns} name @param {string} sign */
+  const button = (name, sign) =>
+    name in turns
+      ? html`<button type="button" class="quiet small" aria-label=${t(name)} ?disabled=${!turns[name]} @click=${turns[name]}>${sign}</button>`
+      : nothing;
+  return turns.previous || turns.next
+    ? html`<footer class="pages"><span>${range}</span> ${button('first', '«')} ${button('previous', '←')} ${button('next', '→')} ${button('last', '»')}</footer>`
     : nothing;
 }

@@ -6,6 +6,7 @@ import { ApiError } from '../api/api.js';
 import { isLost } from '../api/contact.js';
 import { ago, moment, size } from './format.js';
 import { isPreview } from '../api/lineage.js';
+import { onLoaded } from '../api/loader.js';
 import { hasText, t } from './words.js';
 
 const MESSAGE_MS = 6000;
@@ -25,6 +26,8 @@ export function onUpdate(draw) {
 export function update() {
   redraw();
 }
+
+onLoaded(update);
 
 /** @typedef {{text: string, bad: boolean}} Message */
 
@@ -111,7 +114,7 @@ export function messagesView() {
  * @param {import('../api/types.js').Dialog} parts
  * @returns {() => void} draws it again; input in its form does that too
  */
-export function ask({ title, view, action, dismiss = () => t(action ? 'cancel' : 'done'), dangerous, wide = false, stoppable, unsaved, work }) {
+export function ask({ title, view, action, dismiss = () => t(action ? 'cancel' : 'done'), dangerous, wide = false, loader, stoppable, unsaved, work }) {
   const dialog = document.createElement('dialog');
   const id = `dialog-${++dialogs}`;
   dialog.setAttribute('aria-labelledby', id);
@@ -177,8 +180,13 @@ export function ask({ title, view, action, dismiss = () => t(action ? 'cancel' :
     if (busy) {
       cancelled.abort();
     }
+    loader?.close();
     dialog.remove();
   });
+  if (loader) {
+    loader.redraw = draw;
+    loader.open();
+  }
   document.body.append(dialog);
   draw();
   dialog.showModal();
@@ -315,7 +323,20 @@ export function loadingView() {
  * @param {() => void} again
  */
 export function failedView(error, again) {
-  return emptyView(why(error), html`<button class="quiet retry" @click=${again}>${t('try_again')}</button>`);
+  return emptyView(why(error), html`<button type="button" class="quiet retry" @click=${again}>${t('try_again')}</button>`);
+}
+
+/**
+ * Shows a loader's value, or else its failure, or else that it is loading.
+ *
+ * @template T
+ * @param {import('../api/loader.js').Loader<T>} loader
+ * @param {(value: T) => unknown} valueView
+ * @param {() => unknown} [waitingView]
+ */
+export function loadedView(loader, valueView, waitingView = loadingView) {
+  const { value, problem } = loader;
+  return value !== undefined ? valueView(value) : problem ? failedView(problem, () => loader.retry()) : waitingView();
 }
 
 /** Loads again whatever the page shows as failed. It repeats no change and no statement of the user. */

@@ -22,7 +22,6 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
 /** Lists the databases of all tenants that a key sees. */
 public record AllDatabasesRoutes(DatabaseSearch search, TenantRows tenants, LiveViews live, DeletedDatabases deleted) {
 
-    private static final int SEARCH_LENGTH = 200;
     private static final String ORDERS = String.join(
             ", ",
             Stream.concat(
@@ -45,13 +44,8 @@ public record AllDatabasesRoutes(DatabaseSearch search, TenantRows tenants, Live
     }
 
     private CompletionStage<HttpResponse> list(ApiRequest request) {
-        String text = request.query("search").orElse("").strip();
-        if (text.length() > SEARCH_LENGTH || text.indexOf(0) >= 0) {
-            throw ApiError.parameter(
-                    "search", "must be a part of a name, with at most " + SEARCH_LENGTH + " characters");
-        }
         // The Console shows a name as "tenant / database".
-        String part = text.replaceAll("\\s*/\\s*", "/");
+        String part = request.search().replaceAll("\\s*/\\s*", "/");
         return request.flag(DeletedDatabases.DELETED)
                 ? deleted.all(request, part)
                 : tenantId(request).thenCompose(tenantId -> list(request, tenantId, part));

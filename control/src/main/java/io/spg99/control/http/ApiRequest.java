@@ -31,6 +31,7 @@ public record ApiRequest(
         HttpRequest http, Optional<ApiKey> caller, Map<String, String> path, Map<String, String> query, JsonBody body) {
 
     static final int DEFAULT_LIMIT = 20;
+    private static final int SEARCH_LENGTH = 200;
     public static final int MAX_LIMIT = 500;
 
     /** This query parameter is the only one that may be repeated. */
@@ -135,6 +136,16 @@ public record ApiRequest(
 
     public long offset() {
         return number("offset", 0, 0, Integer.MAX_VALUE);
+    }
+
+    /** Returns the part of a name that a list is searched for, or an empty text. */
+    public String search() {
+        String text = query("search").orElse("").strip();
+        if (text.length() > SEARCH_LENGTH || text.indexOf(0) >= 0) {
+            throw ApiError.parameter(
+                    "search", "must be a part of a name, with at most " + SEARCH_LENGTH + " characters");
+        }
+        return text;
     }
 
     public boolean flag(String name) {

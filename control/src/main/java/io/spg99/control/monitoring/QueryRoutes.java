@@ -4,6 +4,7 @@ import io.spg99.base.time.ClusterClock;
 import io.spg99.catalog.access.Permission;
 import io.spg99.catalog.access.TextVisibility;
 import io.spg99.catalog.record.StatementRows;
+import io.spg99.catalog.sql.RowPage;
 import io.spg99.compute.statement.RunningStatement;
 import io.spg99.compute.statement.StatementFigures;
 import io.spg99.compute.statement.StatementInterrupts;
@@ -35,7 +36,7 @@ public record QueryRoutes(PathTargets targets, StatementRows statements, Databas
     public List<Route> routes() {
         String all = "/v2/tenants/{tenant}/dbs/{database}/queries";
         return List.of(
-                Route.get(all, this::list).query("limit", "since", "until", "platform"),
+                Route.get(all, this::list).query("limit", "offset", "sort", "since", "until", "platform"),
                 // A key that may stop the database may also cancel a statement, and end a session.
                 Route.post(all + "/{query}/cancel", request -> interrupt(request, false))
                         .needs(Permission.CAN_SCALE),
@@ -51,7 +52,8 @@ public record QueryRoutes(PathTargets targets, StatementRows statements, Databas
             throw ApiError.parameter("since", until.isPresent() ? "must be before \"until\"" : "must be in the past")
                     .mentioning("until");
         }
-        boolean ofPlatform = request.flag("platform");
+        StatementRows.Question question =
+                new StatementRows.Question(request.flag("platform"), order(request), limit, request.offset());
 
         return targets.database(request)
                 .thenCompose(database -> databases
@@ -61,18 +63,34 @@ public record QueryRoutes(PathTargets targets, StatementRows statements, Databas
                             // computed after that.
                             Optional<StatementRows.Period> period =
                                     since.or(() -> until).map(any -> statements.period(since, until));
-                            return period.map(wanted -> statements.within(database.id(), wanted, ofPlatform, limit))
-                                    .orElseGet(() -> statements.totals(database.id(), ofPlatform, limit))
-                                    .thenApply(rows -> answer(request.sight(), seen, period, rows, limit));
+                            return period.map(wanted -> statements.within(database.id(), wanted, question))
+                                    .orElseGet(() -> statements.totals(database.id(), question))
+                                    .thenApply(rows -> answer(request.sight(), seen, period, rows, question));
                         }));
+    }
+
+    private static StatementRows.Order order(ApiRequest request) {
+        List<StatementRows.Order> orders = List.of(StatementRows.Order.values());
+        String word = request.query("sort").orElse(StatementRows.Order.TOTAL_MS.word());
+        return orders.stream()
+                .filter(order -> order.word().equals(word))
+                .findAny()
+                .orElseThrow(() -> ApiError.parameter(
+                        "sort",
+                        "must be one of "
+                                + String.join(
+                                        ", ",
+                                        orders.stream()
+                                                .map(StatementRows.Order::word)
+                                                .toList())));
     }
 
     private static HttpResponse answer(
             TextVisibility sight,
             StatementsSeen seen,
             Optional<StatementRows.Period> period,
-            List<StatementRows.Row> rows,
-            int limit) {
+            RowPage<StatementRows.Row> rows,
+            StatementRows.Question question) {
         Map<String, Object> json = new LinkedHashMap<>();
         json.put("awake", seen.awake());
         json.put(
@@ -85,8 +103,12 @@ public record QueryRoutes(PathTargets targets, StatementRows statements, Databas
         json.put("until", period.map(StatementRows.Period::until));
         json.put(
                 "items",
-                rows.stream().map(row -> item(sight, row, period.isEmpty())).toList());
-        json.put("limit", limit);
+                rows.items().stream()
+                        .map(row -> item(sight, row, period.isEmpty()))
+                        .toList());
+        json.put("total", rows.total());
+        json.put("limit", question.limit());
+        json.put("offset", question.offset());
         return Responses.ok(json);
     }
 

@@ -65,7 +65,7 @@ public final class TenantRoutes {
                         .accountWide()
                         .needs(Permission.CAN_CREATE_TENANT)
                         .body(List.of("name", LOCALE)),
-                Route.get("/v2/tenants", this::list).forBranchKeys().query("limit", "offset"),
+                Route.get("/v2/tenants", this::list).forBranchKeys().query("search", "limit", "offset"),
                 Route.get("/v2/tenants/{tenant}", this::get),
                 Route.put("/v2/tenants/{tenant}", this::ensure).accountWide().needs(Permission.CAN_CREATE_TENANT),
                 Route.of(HttpMethods.PATCH, "/v2/tenants/{tenant}", this::change)
@@ -139,7 +139,9 @@ public final class TenantRoutes {
     private CompletionStage<HttpResponse> list(ApiRequest request) {
         int limit = request.limit();
         long offset = request.offset();
-        return tenants.list(request.key().tenantId(), limit, offset)
+        Optional<String> only = request.key().tenantId();
+        String text = request.search();
+        return (text.isEmpty() ? tenants.list(only, limit, offset) : tenants.search(only, text, limit, offset))
                 .thenCompose(page -> tenants.locales(
                                 page.items().stream().map(Tenant::id).toList())
                         .thenApply(

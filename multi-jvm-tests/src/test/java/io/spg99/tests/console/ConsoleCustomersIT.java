@@ -127,8 +127,8 @@ class ConsoleCustomersIT {
         browser.run(MANY_ROWS);
         console.open("usage?label=crowd=yes");
         browser.see(".usage .labels", "crowd=yes");
-        browser.see("footer.pages", "1–500 of 501");
-        browser.click("footer.pages button", "→");
+        browser.see("footer.pages", "1–100 of 501");
+        browser.click("footer.pages button", "Last page");
         browser.see(".usage .name", "db501");
 
         filter("crowd");

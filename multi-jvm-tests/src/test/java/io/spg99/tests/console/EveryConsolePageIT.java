@@ -155,7 +155,7 @@ class EveryConsolePageIT {
                 const ask = window.fetch;
                 window.fetch = async (address, options) => {
                   const answer = await ask(address, options);
-                  if (!String(address).includes('/usage')) return answer;
+                  if (!String(address).includes('/usage?')) return answer;
                   const usage = await answer.json();
                   usage.databases.push({tenant: 'demo', name: 'w'.repeat(63), cu_hours: 1234, storage_bytes: 5e9, history_bytes: 1e9, egress_bytes: 1e9, labels: {['w'.repeat(63)]: 'w'.repeat(63)}});
                   return Response.json(usage);
@@ -259,7 +259,7 @@ class EveryConsolePageIT {
         databases.execute(
                 "console_job", "CREATE EXTENSION pg_cron; SELECT cron.schedule('wrong', '1 seconds', 'SELECT 1 / 0')");
         browser.see(".now .problems", "22012");
-        databases.execute("console_job", "SELECT cron.unschedule('wrong')");
+        databases.execute("console_job", "SELECT cron.alter_job(1, schedule := '0 3 29 2 *')");
         dev.api().stop("demo", "console_job");
 
         open("#/keys");
@@ -280,6 +280,9 @@ class EveryConsolePageIT {
         assertEquals(
                 "stopped",
                 dev.api().database("demo", "console_job").path("state").asText());
+
+        databases.execute("console_job", "SELECT cron.unschedule('wrong')");
+        browser.see(".now", "No known problems");
     }
 
     @Test

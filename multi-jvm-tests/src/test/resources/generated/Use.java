@@ -21,7 +21,7 @@ public class Use {
         check(databases.createDatabase("java", new CreateDatabase().name("one"), null).getName().equals("one"));
         check(databases.ensureDatabase("java", "two", new ChangeDatabase().idleTimeout("1h"), null).getName().equals("two"));
         check(databases.changeDatabase("java", "one", new ChangeDatabase().idleTimeout("2h"), null, null).getIdleTimeout().equals("2h"));
-        check(databases.listDatabases("java", null, null, null, null, null, null).getTotal() == 2);
+        check(databases.listDatabases("java", null, null, null, null, null, null, null).getTotal() == 2);
         databases.deleteDatabase("java", "two", null, null, null, null);
         try {
             databases.getDatabase("java", "none");

@@ -96,7 +96,7 @@ class LabelsIT {
         assertTrue(
                 run("db list SHOP --deleted --label plan=pro").matches("DATABASE.*\n.*/ida .*plan=pro,ring=stable\n"));
         run("db undelete SHOP/ida");
-        assertTrue(run("db list SHOP --label plan=pro").matches("DATABASE.*\n.*/ida .*plan=pro,ring=stable\n"));
+        assertTrue(run("db list SHOP --label plan=pro").matches("DATABASE.*\n.*/ida .*plan=pro,ring=stable .*\n"));
 
         Path file = Files.writeString(
                 directory.resolve("shop.yaml"),

@@ -249,7 +249,17 @@ class ErasureIT {
                 .good()
                 .out();
 
-        assertTrue(receipt.matches("(?s).*  preview \\(\\w+\\): It uses stored blocks.*"), receipt);
+        assertTrue(receipt.matches("(?s).*  preview \\(\\w+\\): It was reset from one of these.*"), receipt);
+        String erasure = DATABASES + "/source/erasure";
+        String timeline = "timelines/%s/"
+                .formatted(accepted(dev.api().get(erasure))
+                        .at("/databases/0/timelines/0")
+                        .asText());
+        assertFalse(objects.list(timeline + "layers/").isEmpty());
+        String late = timeline + "tail/late";
+        objects.putIfAbsent(late, new byte[1]);
+        assertEquals("erased", accepted(dev.api().get(erasure)).path("state").asText());
+        assertFalse(objects.exists(late), "only the shared blocks stay");
         try (Connection preview = cli.connect("preview")) {
             assertEquals("100000", Jdbc.query(preview, "SELECT count(*) FROM big"));
         }

@@ -112,6 +112,14 @@ class ConsoleCustomersIT {
         filter("deal=large,wave=1");
         browser.see(".databases .name", "acme");
         assertEquals("#/databases?label=deal=large,wave=1", address());
+        try (StagedAnswers answers = new StagedAnswers(browser)) {
+            answers.refuseAll();
+            filter("deal=small");
+            await("a failed request leaves no row of the earlier filter")
+                    .atMost(WaitLimits.HANG)
+                    .until(() -> !browser.shows(".databases", ""));
+        }
+        browser.see(".databases .name", "bolt");
         filter("deal=large,wave=2");
         browser.see(".empty", "No database matches these labels.");
 
@@ -231,6 +239,18 @@ class ConsoleCustomersIT {
         browser.click("dialog a", "Erase");
         browser.see(".list tr", "Deleted, but kept");
         browser.see(".erasure", "It would purge these databases: 1.");
+
+        try (StagedAnswers answers = new StagedAnswers(browser)) {
+            browser.click(".title button", "Erase");
+            browser.write("dialog input[name=sure]", "former");
+            answers.refuseAll();
+            browser.click("dialog button", "Erase");
+            browser.see("dialog .problem", "");
+            browser.click("dialog button", "Cancel");
+            await("without an answer, the page does not say that the erasure has not begun")
+                    .atMost(WaitLimits.HANG)
+                    .until(() -> !browser.shows(".erasure", ""));
+        }
     }
 
     private void confirmErasure() {

@@ -97,6 +97,15 @@ class ConsoleAnswersIT {
     }
 
     @Test
+    void overviewFollowsANewPasswordOfTheTenant() {
+        console.open("databases/answers/shop");
+        browser.click("button", "Show password");
+        browser.see("button", "Hide password");
+        JsonNode rotated = send("POST", "/v2/tenants/answers/credentials/rotate", "");
+        browser.see(".connect pre", rotated.path("pg_password").asText());
+    }
+
+    @Test
     void theLinkOfATenantListsNoOtherOne_andBackClosesADialog() {
         console.open("databases/answers/shop");
         browser.click("h1 a", "answers");

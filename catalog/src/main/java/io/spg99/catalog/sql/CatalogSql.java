@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class CatalogSql implements AutoCloseable {
 
-    /** A new index reads all databases, which can take longer than a request may. */
-    private static final Duration MIGRATION_LIMIT = Duration.ofMinutes(5);
+    /** The indexes of an audit log take up to a minute for a million entries, and a failed migration begins again. */
+    private static final Duration MIGRATION_LIMIT = Duration.ofHours(2);
 
     private static final int MOST_OWNERS = 10_000;
 

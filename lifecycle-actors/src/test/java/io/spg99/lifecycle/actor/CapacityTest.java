@@ -229,6 +229,17 @@ class CapacityTest {
     }
 
     @Test
+    void givenAReadSession_whenTheNodeIsShortOfCpuTime_thenTheWriterStays() {
+        world.wake(2);
+        world.hasRoomElsewhere.set(true);
+        beginReadSession().receiveMessage();
+
+        world.report(new GenerationEvent.MoveWanted(2, 1, Optional.of("db2")));
+
+        world.generation.expectMessage(GenerationCommand.Stay.INSTANCE);
+    }
+
+    @Test
     void givenANodeThatCountsMemory_thenItLearnsOfEachUseAndOfNever() {
         world.wake(2);
         world.countsMemory.set(true);

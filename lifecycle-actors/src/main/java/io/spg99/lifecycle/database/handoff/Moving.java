@@ -55,6 +55,12 @@ public record Moving(
 
     /** The writer serves well enough where it is, so this move waits for no other handoff and for no cooldown. */
     public void onCpuShortage(Existing database, String target, long bytes) {
+        // A new writer retires the replicas, which would end their sessions.
+        if (demand.hasReplicas()) {
+            request.giveUpForCpu();
+            computes.tellWriter(GenerationCommand.Stay.INSTANCE);
+            return;
+        }
         int writer = database.generation();
         boolean moves = request.targetForCpu(writer).equals(Optional.of(target))
                 || (database.lifecycle() == Lifecycle.READY

@@ -171,11 +171,19 @@ public record QueryRoutes(PathTargets targets, StatementRows statements, Databas
                     .thenApply(seen -> seen.running().stream()
                             .filter(statement -> statement.process() == process)
                             .findAny())
+                    // An overloaded server may fail to list its statements, and then needs the order most.
+                    .exceptionally(_ -> Optional.empty())
                     .thenCompose(statement -> databases
                             .look(database.id(), order)
                             .thenApply(seen -> {
                                 if (!seen.cancelled()) {
-                                    throw finished(toEnd);
+                                    throw toEnd
+                                                    && seen.running().stream()
+                                                            .anyMatch(still ->
+                                                                    still.id().equals(id))
+                                            ? Refused.unavailable(
+                                                    "the query still runs, and its transaction could not be ended: try again")
+                                            : finished(toEnd);
                                 }
                                 if (toEnd
                                         || statement

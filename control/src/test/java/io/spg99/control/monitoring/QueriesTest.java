@@ -214,5 +214,14 @@ class QueriesTest {
         assertEquals(
                 403, api.with(looks).post(cancel.replace("/cancel", "/end"), "").status());
         assertEquals(202, api.post(cancel, "").status());
+
+        database(FakeDatabaseActors.OVERLOADED);
+        String withoutList = cancel.replace(FakeDatabaseActors.BUSY, FakeDatabaseActors.OVERLOADED);
+        // Like a writer of 0.6.0, the fake ignores the order to end a transaction.
+        assertEquals(
+                List.of(202, 503),
+                List.of(
+                        api.post(withoutList, "").status(),
+                        api.post(cancel.replace("/cancel", "/end"), "").status()));
     }
 }

@@ -45,6 +45,9 @@ public final class FakeDatabaseActors implements Databases, Histories {
     /** One of this name has connections. */
     public static final String BUSY = "busy";
 
+    /** One of this name is too slow to list its statements, but can cancel one. */
+    public static final String OVERLOADED = "overloaded";
+
     /** The seal of a branch with this name is refused. */
     public static final String REFUSED = "refused";
 
@@ -250,9 +253,13 @@ public final class FakeDatabaseActors implements Databases, Histories {
     /** One statement runs where somebody is connected. */
     @Override
     public CompletionStage<StatementsSeen> look(String databaseId, Optional<String> cancel) {
-        boolean busy = Optional.ofNullable(known.get(databaseId))
-                .filter(database -> database.spec().name().equals(BUSY))
-                .isPresent();
+        String name = Optional.ofNullable(known.get(databaseId))
+                .map(database -> database.spec().name())
+                .orElse("");
+        if (name.equals(OVERLOADED) && cancel.isEmpty()) {
+            return CompletableFuture.failedStage(new TimeoutException());
+        }
+        boolean busy = name.equals(BUSY) || name.equals(OVERLOADED);
         return CompletableFuture.completedStage(new StatementsSeen(
                 busy, busy ? List.of(STATEMENT) : List.of(), 0, busy && cancel.equals(Optional.of(STATEMENT.id()))));
     }

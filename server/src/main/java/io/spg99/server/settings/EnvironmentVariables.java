@@ -60,8 +60,7 @@ public final class EnvironmentVariables {
             "SPG99_INDEX",
             "SPG99_ROLES",
             // The libraries that tests preload.
-            "SPG99_FAIL_SYNC",
-            "SPG99_TEST_CLOCK_AHEAD");
+            "SPG99_FAIL_SYNC");
 
     /**
      * Matches {@code NAME=VALUE} of what Kubernetes sets for a Service, and Docker for a linked container, whose name

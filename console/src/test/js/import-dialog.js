@@ -4,6 +4,8 @@ import Papa from 'papaparse';
 
 // What the modules need of a browser.
 globalThis.Papa = Papa;
+globalThis.window = {};
+globalThis.document = Object.assign(new EventTarget(), { createTreeWalker: () => ({}) });
 Object.defineProperty(globalThis, 'localStorage', { value: { getItem: () => 'en' } });
 
 const { ImportJob, TYPES } = await import('./csv/import-job.js');

@@ -8,6 +8,8 @@ const { API, KEY, DATABASE, SEED } = process.env;
 
 // What the modules need of a browser.
 globalThis.Papa = Papa;
+globalThis.window = {};
+globalThis.document = Object.assign(new EventTarget(), { createTreeWalker: () => ({}) });
 const ownFetch = fetch;
 globalThis.fetch = (path, options) => ownFetch(API + path, { ...options, headers: { ...options.headers, Authorization: `Bearer ${KEY}` } });
 Object.defineProperty(globalThis, 'localStorage', { value: { getItem: () => 'en' } });

@@ -21,7 +21,6 @@ import io.spg99.catalog.sql.CatalogConflict;
 import io.spg99.catalog.sql.CatalogLimit;
 import io.spg99.catalog.sql.CatalogSql;
 import io.spg99.catalog.sql.LabelFilter;
-import io.spg99.catalog.sql.Queries;
 import io.spg99.catalog.sql.RowPage;
 import io.spg99.catalog.sql.SqlConditions;
 import io.spg99.catalog.sql.Tallies;
@@ -232,35 +231,19 @@ public final class DatabaseRows {
                 wanted.andIfPresent(hasParent(connection, parent.get()), parent);
             }
             ChangeFilter.addTo(wanted, connection, changedSince);
-            PageOfIds page = wanted.values().length == 1
-                    ? pageOfAll(connection, tenantId, limit, offset)
-                    : pageOfMatching(connection, wanted, limit, offset);
-            String select = DatabaseRow.SELECT + "WHERE d.id = ANY (?) ORDER BY d.created_at, d.id";
-            return new RowPage<>(queryPlannedEachTime(connection, select, DatabaseRow::read, page.ids()), page.total());
+            // Only the IDs are sorted, because the rows are wide.
+            String order = " ORDER BY d.created_at, d.id";
+            String select = DatabaseRow.SELECT + "WHERE d.id = ANY (ARRAY(SELECT d.id FROM catalog.listed_database d"
+                    + wanted.where() + order + " LIMIT ? OFFSET ?))" + order;
+            String count = "SELECT count(*) FROM catalog.listed_database d" + wanted.where();
+            boolean all = wanted.values().length == 1;
+            return new RowPage<>(
+                    queryPlannedEachTime(connection, select, DatabaseRow::read, wanted.values(limit, offset)),
+                    all
+                            ? Tallies.amount(connection, Tallies.databases(Optional.of(tenantId)))
+                            : queryPlannedEachTime(connection, count, NUMBER, wanted.values())
+                                    .getFirst());
         });
-    }
-
-    /** Only the IDs are sorted, because the rows are wide. */
-    private record PageOfIds(List<String> ids, long total) {}
-
-    private static PageOfIds pageOfAll(Connection connection, String tenantId, int limit, long offset)
-            throws SQLException {
-        String select =
-                "SELECT id FROM catalog.listed_database WHERE tenant_id = ? ORDER BY created_at, id LIMIT ? OFFSET ?";
-        return new PageOfIds(
-                queryPlannedEachTime(connection, select, TEXT, tenantId, limit, offset),
-                Tallies.amount(connection, Tallies.databases(Optional.of(tenantId))));
-    }
-
-    /** No tally has the number of the matching rows, so the scan that counts them also finds the page. */
-    private static PageOfIds pageOfMatching(Connection connection, SqlConditions wanted, int limit, long offset)
-            throws SQLException {
-        String select = """
-                WITH matching AS (SELECT d.id, d.created_at FROM catalog.listed_database d%s)
-                SELECT ARRAY(SELECT id FROM matching ORDER BY created_at, id LIMIT ? OFFSET ?), count(*) FROM matching""".formatted(wanted.where());
-        Queries.Reader<PageOfIds> page = row -> new PageOfIds(Queries.texts(row, 1), row.getLong(2));
-        return queryPlannedEachTime(connection, select, page, wanted.values(limit, offset))
-                .getFirst();
     }
 
     /** An index finds the branches of an existing database, which {@code spg99 each} asks for before each run. */

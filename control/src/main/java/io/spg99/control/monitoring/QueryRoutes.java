@@ -70,19 +70,8 @@ public record QueryRoutes(PathTargets targets, StatementRows statements, Databas
     }
 
     private static StatementRows.Order order(ApiRequest request) {
-        List<StatementRows.Order> orders = List.of(StatementRows.Order.values());
-        String word = request.query("sort").orElse(StatementRows.Order.TOTAL_MS.word());
-        return orders.stream()
-                .filter(order -> order.word().equals(word))
-                .findAny()
-                .orElseThrow(() -> ApiError.parameter(
-                        "sort",
-                        "must be one of "
-                                + String.join(
-                                        ", ",
-                                        orders.stream()
-                                                .map(StatementRows.Order::word)
-                                                .toList())));
+        return request.choice("sort", List.of(StatementRows.Order.values()), StatementRows.Order::word)
+                .orElse(StatementRows.Order.TOTAL_MS);
     }
 
     private static HttpResponse answer(
@@ -177,13 +166,7 @@ public record QueryRoutes(PathTargets targets, StatementRows statements, Databas
                             .look(database.id(), order)
                             .thenApply(seen -> {
                                 if (!seen.cancelled()) {
-                                    throw toEnd
-                                                    && seen.running().stream()
-                                                            .anyMatch(still ->
-                                                                    still.id().equals(id))
-                                            ? Refused.unavailable(
-                                                    "the query still runs, and its transaction could not be ended: try again")
-                                            : finished(toEnd);
+                                    throw whyNot(seen, id, toEnd);
                                 }
                                 if (toEnd
                                         || statement
@@ -194,6 +177,15 @@ public record QueryRoutes(PathTargets targets, StatementRows statements, Databas
                                 return Responses.json(StatusCodes.ACCEPTED, Map.of("id", id));
                             }));
         });
+    }
+
+    /** A writer of release 0.6.0 ignores the order to end a transaction. */
+    private static Refused whyNot(StatementsSeen seen, String id, boolean toEnd) {
+        boolean stillRuns =
+                seen.running().stream().anyMatch(statement -> statement.id().equals(id));
+        return toEnd && stillRuns
+                ? Refused.unavailable("the query still runs, and its transaction could not be ended: try again")
+                : finished(toEnd);
     }
 
     private static Refused finished(boolean toEnd) {

@@ -326,7 +326,10 @@ public class CatalogTest extends CatalogTestBase {
         catalog.close();
         try (Connection connection = DriverManager.getConnection(url, "postgres", "")) {
             Queries.update(connection, "DROP VIEW catalog.listed_database");
-            Queries.update(connection, "DROP TABLE catalog.script");
+            // Only the scripts that release 0.6.0 has can run twice.
+            Queries.update(connection, """
+                    DELETE FROM catalog.script
+                    WHERE applied_at <= (SELECT applied_at FROM catalog.script WHERE name = 'grants.sql')""");
             Queries.update(connection, "UPDATE catalog.database SET name = NULL WHERE name = 'gone'");
             catalog = open();
         }

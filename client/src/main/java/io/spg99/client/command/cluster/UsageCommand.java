@@ -8,6 +8,7 @@ import io.spg99.client.io.Failure;
 import io.spg99.client.io.Json;
 import io.spg99.client.option.LabelSelector;
 import io.spg99.client.option.TimeOptions;
+import io.spg99.client.postgres.BackgroundWork;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -124,9 +125,14 @@ final class UsageCommand {
                 action.accept(rows);
                 return;
             }
-            action.accept(rows);
-            call.output().requireOpen();
-            page = call.api().get(Api.query(further, "after", page.text("next")));
+            // The server reads the next page while this one is printed.
+            String next = Api.query(further, "after", page.text("next"));
+            try (BackgroundWork<Json> reading = new BackgroundWork<>(
+                    "cannot read the usage", () -> call.api().get(next))) {
+                action.accept(rows);
+                call.output().requireOpen();
+                page = reading.join();
+            }
         }
     }
 }

@@ -233,13 +233,17 @@ public final class ApiKeyRows {
         return sql.first(SELECT + "WHERE k.id = ?", ApiKeyRows::key, id);
     }
 
-    /** Lists the keys, oldest first. Only a global key sees the global ones. */
-    public CompletionStage<RowPage<ApiKey>> list(ApiKey reader, int limit, long offset) {
-        String filter = "WHERE (? OR k.scope <> 'global')";
+    /**
+     * Lists the keys, oldest first. Only a global key sees the global ones.
+     *
+     * @param search a part of the name in any case, or a whole ID; empty for all
+     */
+    public CompletionStage<RowPage<ApiKey>> list(ApiKey reader, String search, int limit, long offset) {
+        String filter = "WHERE (? OR k.scope <> 'global') AND (strpos(lower(k.name), lower(?)) > 0 OR k.id = ?)";
         String select = SELECT + filter + " ORDER BY k.created_at, k.id";
         String count = "SELECT count(*) FROM catalog.api_key k " + filter;
         return sql.of(reader.requester())
-                .page(select, count, ApiKeyRows::key, limit, offset, reader.scope() == KeyScope.GLOBAL);
+                .page(select, count, ApiKeyRows::key, limit, offset, reader.scope() == KeyScope.GLOBAL, search, search);
     }
 
     private static ApiKey key(ResultSet row) throws SQLException {

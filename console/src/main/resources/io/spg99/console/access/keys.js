@@ -6,15 +6,18 @@ import { ago, moment } from '../ui/format.js';
 import { limitsText, permissionsText, personView, RightsFields, scopeText } from './key-rights.js';
 import { holder, mayCreateKeys, mayRevokeKeys } from '../api/rights.js';
 import { PagedList } from '../ui/paged-list.js';
-import { ask, byKey, copyButton, say, valueOf as inputValue } from '../ui/ui.js';
+import { ask, byKey, copyButton, emptyView, say, valueOf as inputValue } from '../ui/ui.js';
 import { t } from '../ui/words.js';
 import './words-access.js';
 
 /** @typedef {import('../api/types.js').Key} Key */
 
+const WAIT_FOR_TYPING_MS = 150;
+
 export class KeysPage {
+  text = '';
   /** @type {PagedList<{items: Key[], total: number}>} */
-  keys = new PagedList((page) => get(`/v2/keys?${page}`));
+  keys = new PagedList((page) => get(`/v2/keys?${page}&${new URLSearchParams({ search: this.text })}`));
 
   open() {
     this.keys.open();
@@ -24,30 +27,49 @@ export class KeysPage {
     this.keys.close();
   }
 
+  search() {
+    document.querySelector('input')?.focus();
+  }
+
+  /** @param {Event} event */
+  find(event) {
+    this.text = inputValue(event);
+    this.keys.turnTo(0, WAIT_FOR_TYPING_MS);
+  }
+
   view() {
     return html`<header class="title">
         <h1>${t('keys')}</h1>
         ${mayCreateKeys() ? html`<button class="primary" @click=${() => this.create()}>${t('create_key')}</button>` : nothing}
       </header>
-      ${this.keys.view(
-        ({ items }) => html`<table class="list">
-            <thead>
-              <tr>
-                <th>${t('name')}</th><th>${t('scope')}</th><th>${t('permissions')}</th>
-                <th class="wide">${t('last_used')}</th><th>${t('expires')}</th><th><span class="unseen">${t('actions')}</span></th>
-              </tr>
-            </thead>
-            <tbody>
-              ${byKey(items, ({ id }) => id, (key) => this.rowView(key))}
-            </tbody>
-          </table>`,
-      )}`;
+      <div class="filters">
+        <label class="search">
+          <input type="search" placeholder=${t('search_keys')} aria-label=${t('search_keys')} maxlength="200" autocomplete="off" spellcheck="false" @input=${(/** @type {Event} */ event) => this.find(event)} />
+          <kbd>/</kbd>
+        </label>
+      </div>
+      ${this.keys.view(({ items }) => (items.length > 0 ? this.listView(items) : emptyView(t('no_match'), '')))}`;
   }
 
-  /** @param {Key} key */
+  /** @param {Key[]} keys */
+  listView(keys) {
+    return html`<table class="list">
+      <thead>
+        <tr>
+          <th>${t('name')}</th><th>${t('scope')}</th><th>${t('permissions')}</th>
+          <th class="wide">${t('last_used')}</th><th>${t('expires')}</th><th><span class="unseen">${t('actions')}</span></th>
+        </tr>
+      </thead>
+      <tbody>
+        ${byKey(keys, ({ id }) => id, (key) => this.rowView(key))}
+      </tbody>
+    </table>`;
+  }
+
+  /** Two keys can have one name, and the logs tell them apart by their IDs. @param {Key} key */
   rowView(key) {
     return html`<tr>
-      <td class="name">${key.name} ${key.id === holder().id ? html`<small class="tag">${t('your_key')}</small>` : nothing} <small class="line">${personView(key.person ?? '')}</small></td>
+      <td class="name">${key.name} ${key.id === holder().id ? html`<small class="tag">${t('your_key')}</small>` : nothing} <small class="line">${key.id} ${personView(key.person ?? '')}</small></td>
       <td>${scopeText(key)}</td>
       <td data-name=${t('permissions')}>${permissionsText(key)} <small class="line">${limitsText(key)}</small></td>
       <td class="wide" title=${moment(key.last_used_at)}>${ago(key.last_used_at)}</td>

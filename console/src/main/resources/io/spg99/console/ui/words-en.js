@@ -206,6 +206,7 @@ export default {
   when: 'When',
   via_console: 'Console',
   via_api: 'API',
+  via_sql: 'SQL',
   platform: 'Platform',
   o_createDatabase: 'created',
   recently_deleted: 'Recently deleted',

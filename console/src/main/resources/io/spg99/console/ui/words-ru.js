@@ -206,6 +206,7 @@ export default {
   when: 'Когда',
   via_console: 'Консоль',
   via_api: 'API',
+  via_sql: 'SQL',
   platform: 'Платформа',
   o_createDatabase: '— создана',
   recently_deleted: 'Недавно удалённые',

@@ -56,7 +56,7 @@ public record KeyRoutes(
                                 KeyFields.SQL,
                                 LASTING)),
                 Route.post("/v2/admin-keys", this::recover).open().body(List.of("name")),
-                Route.get("/v2/keys", this::list).accountWide().query("limit", "offset"),
+                Route.get("/v2/keys", this::list).accountWide().query("search", "limit", "offset"),
                 Route.get("/v2/keys/{key}", this::get).forBranchKeys(),
                 Route.delete("/v2/keys/{key}", this::revoke).forBranchKeys(),
                 Route.post("/v2/keys/current/login-link", this::link));
@@ -172,7 +172,7 @@ public record KeyRoutes(
     private CompletionStage<HttpResponse> list(ApiRequest request) {
         int limit = request.limit();
         long offset = request.offset();
-        return keys.list(request.key(), limit, offset)
+        return keys.list(request.key(), request.search(), limit, offset)
                 .thenApply(page -> Responses.page(page.map(KeyRoutes::json), limit, offset));
     }
 

@@ -60,7 +60,7 @@ public record StatementLog(AuditRecorder audit, OperationLog events, TemporaryLo
                                 holder.map(known ->
                                                 known.person().map(Person::name).orElse(known.keyName()))
                                         .orElse(statement.actor()),
-                                "api",
+                                "sql",
                                 changes(renamed),
                                 Optional.empty(),
                                 Optional.empty(),
@@ -102,7 +102,7 @@ public record StatementLog(AuditRecorder audit, OperationLog events, TemporaryLo
         renamed.ifPresent(done -> fields.put("id", done.databaseId()));
         List<Field> recorded = new ArrayList<>(AuditFields.of(ApiJson.MAPPER.valueToTree(fields), error.isEmpty()));
         statement.login().ifPresent(login -> recorded.add(new Field("login", Optional.of(login.id()))));
-        holder.ifPresent(known -> recorded.add(new Field("key", Optional.of(AuditFields.clean(known.keyName())))));
+        holder.ifPresent(_ -> recorded.add(new Field("session", Optional.of(statement.actor()))));
         int status = error.map(ApiError::status)
                 .orElse(statement.action() == Action.CREATE ? StatusCodes.CREATED : StatusCodes.OK)
                 .intValue();
@@ -116,7 +116,8 @@ public record StatementLog(AuditRecorder audit, OperationLog events, TemporaryLo
                 Optional.of(statement.tenant().name()),
                 new AuditEntry.Body(
                                 Optional.of(holder.map(Holder::keyId).orElse("sql")),
-                                Optional.of(statement.actor()),
+                                Optional.of(holder.map(known -> AuditFields.clean(known.keyName()))
+                                        .orElse(statement.actor())),
                                 "sql",
                                 Optional.empty(),
                                 Optional.empty(),

@@ -17,7 +17,7 @@ import java.util.Optional;
  * @param tenant name or id, as the request had it
  * @param name the name of the database or other object that it concerns
  * @param by the name of the API key
- * @param via {@code console} or {@code api}
+ * @param via {@code console}, {@code api} or {@code sql}
  * @param changes the settings of a database that it changed, or its name
  * @param source what a branch was made from, or a database was restored to
  * @param operationId the long operation that it has begun

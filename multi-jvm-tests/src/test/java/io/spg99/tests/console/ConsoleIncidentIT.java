@@ -228,10 +228,11 @@ class ConsoleIncidentIT {
 
             execute(temporary, "CREATE DATABASE made");
             execute(temporary, "DROP DATABASE made");
-            JsonNode drop =
-                    api.get("/v2/audit?name=made&action=deleteDatabase").body().at("/items/0");
+            JsonNode drop = api.get("/v2/audit?name=made&action=deleteDatabase&key=on-call")
+                    .body()
+                    .at("/items/0");
             assertEquals(key.get("id"), drop.get("key_id"), drop::toString);
-            assertEquals(List.of(login.path("id").asText(), "on-call"), drop.findValuesAsText("value"));
+            assertEquals(List.of(login.path("id").asText(), "SQL in used"), drop.findValuesAsText("value"));
 
             String client = api.get(path + "/clients")
                     .body()
@@ -259,6 +260,56 @@ class ConsoleIncidentIT {
                 api.get("/v2/keys/current").body().path("id").asText());
         setField("since", "2999-01-01T00:00");
         browser.see("main", "There are no such entries.");
+    }
+
+    @Test
+    void aDropBySqlIsNotShownAsARequestToTheApi() throws SQLException {
+        create("origin");
+        try (Connection connection = connect("origin", "tests")) {
+            execute(connection, "CREATE DATABASE short_lived");
+            execute(connection, "DROP DATABASE short_lived");
+        }
+
+        console.open("activity");
+        browser.see("main li", "deleted incident / short_lived");
+
+        assertTrue(browser.shows("main li", "deleted incident / short_lived SQL"), () -> browser.text("main"));
+    }
+
+    @Test
+    void aRowThatIsDeletedInTablesIsADeleteInTheAuditLog() throws SQLException {
+        create("edited");
+        try (Connection connection = connect("edited", "tests")) {
+            execute(connection, "CREATE TABLE item (id int PRIMARY KEY); INSERT INTO item VALUES (1)");
+        }
+        console.open("databases/" + TENANT + "/edited/tables?table=item");
+        browser.click(".grid button[aria-label^=Delete]", "");
+        browser.click("dialog button[type=submit]", "Delete");
+        browser.see(".message", "The row was deleted.");
+
+        String entries =
+                api.get("/v2/audit?database=" + TENANT + "/edited").body().toString();
+
+        assertTrue(entries.contains("DO DELETE"), entries);
+    }
+
+    @Test
+    void aKeyThatALogNamesIsFoundByItsId_andRevokedWithoutItsNamesake() {
+        String body = "{\"name\":\"Twin 100%%\",\"tenant\":\"%s\"}".formatted(TENANT);
+        String spared = api.post("/v2/keys", body).body().path("id").asText();
+        String leaked = api.post("/v2/keys", body).body().path("id").asText();
+        JsonNode named = api.get("/v2/keys?search=twin+100%25").body();
+        assertEquals(List.of(spared, leaked), named.findValuesAsText("id"), named::toString);
+        assertEquals(2, named.path("total").asInt());
+
+        console.open("keys");
+        browser.write("main input[type=search]", leaked);
+        browser.see(".list tbody tr:only-child", leaked);
+        browser.click(".list button", "Revoke");
+        browser.click("dialog button[type=submit]", "Revoke");
+
+        browser.see("main", "Nothing matches.");
+        assertEquals(List.of(spared), api.get("/v2/keys?search=twin+100").body().findValuesAsText("id"));
     }
 
     @Test

@@ -5,7 +5,9 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** Names the commands of a request for the audit log. The result has only words from the lists in this class. */
 public final class SqlCommands {
@@ -30,6 +32,13 @@ public final class SqlCommands {
             PROCEDURE PUBLICATION ROLE RULE SCHEMA SEQUENCE SERVER STATISTICS SUBSCRIPTION SYSTEM TABLE TRIGGER TYPE USER
             VIEW""");
 
+    /** These commands contain others. The Console changes rows with {@code DO}. */
+    private static final Set<String> WRAPPERS = words("DO EXPLAIN PREPARE");
+
+    /** Matches a word, and the next one if only space lies between. It skips quoted names and locking clauses. */
+    private static final Pattern WORDS =
+            Pattern.compile("(?i)\"[^\"]*+\"|(?:FOR|KEY)\\s++UPDATE\\b|(\\w++)(?=\\s*+(\\w*+))");
+
     private SqlCommands() {}
 
     private static Set<String> words(String text) {
@@ -41,9 +50,37 @@ public final class SqlCommands {
         return work.turns().stream()
                 .flatMap(List::stream)
                 .filter(SqlStatement::isAsked)
-                .map(statement -> command(statement.text()))
+                .flatMap(statement -> commands(statement.text()).stream())
                 .distinct()
                 .toList();
+    }
+
+    private static List<String> commands(String text) {
+        String command = command(text);
+        List<String> inside = WRAPPERS.contains(command)
+                ? mentionedChanges(text)
+                        .distinct()
+                        .map(change -> command + " " + change)
+                        .toList()
+                : List.of();
+        return inside.isEmpty() ? List.of(command) : inside;
+    }
+
+    /** Also reads string constants, because a block and its dynamic statements are such constants. */
+    private static Stream<String> mentionedChanges(String text) {
+        return WORDS.matcher(text)
+                .results()
+                .filter(match -> match.group(1) != null)
+                .flatMap(match -> {
+                    String word = match.group(1).toUpperCase(Locale.ROOT);
+                    String next = match.group(2).toUpperCase(Locale.ROOT);
+                    if (CHANGES.contains(word) || word.equals("TRUNCATE")) {
+                        return Stream.of(word);
+                    }
+                    return WITH_OBJECT.contains(word) && OBJECTS.contains(next)
+                            ? Stream.of(word + " " + next)
+                            : Stream.empty();
+                });
     }
 
     private static String command(String text) {

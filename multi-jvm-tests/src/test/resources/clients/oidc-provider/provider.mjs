@@ -1,15 +1,16 @@
-// An OpenID provider on loopback: node provider.mjs MODULES PORT CONSOLE_URL PEOPLE_FILE CLIENT_ID CLIENT_SECRET
+// An OpenID provider on loopback: node provider.mjs MODULES PORT CONSOLE_URL PEOPLE_FILE CLIENT_ID CLIENT_SECRET [CERTIFICATE KEY]
 // Each start has a new signing key. It has pages of its own, because those of oidc-provider load a font from another host.
 import { createPrivateKey, generateKeyPairSync, randomUUID, sign } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import { createServer } from 'node:http';
+import http from 'node:http';
+import https from 'node:https';
 import { createRequire } from 'node:module';
 import { text } from 'node:stream/consumers';
 
-const [modules, port, consoleUrl, peopleFile, clientId, clientSecret] = process.argv.slice(2);
+const [modules, port, consoleUrl, peopleFile, clientId, clientSecret, certificateFile, keyFile] = process.argv.slice(2);
 const { default: Provider } = await import(createRequire(`${modules}/`).resolve('oidc-provider'));
 
-const issuer = `http://127.0.0.1:${port}`;
+const issuer = `${certificateFile ? 'https' : 'http'}://127.0.0.1:${port}`;
 // Node 20 can deadlock in the export of a key object that it has just generated, so the key is read from its text.
 const privateKey = createPrivateKey(generateKeyPairSync('rsa', { modulusLength: 2048, privateKeyEncoding: { type: 'pkcs8', format: 'pem' } }).privateKey);
 const kid = randomUUID();
@@ -57,7 +58,9 @@ async function issueJobToken(request, response) {
 
 const standard = provider.callback();
 
-createServer(async (request, response) => {
+const server = certificateFile ? https.createServer({ cert: readFileSync(certificateFile), key: readFileSync(keyFile) }) : http.createServer();
+
+server.on('request', async (request, response) => {
   const handle = request.url.startsWith('/interaction/') ? interact : request.url === '/job-token' ? issueJobToken : standard;
   if (request.url.startsWith('/auth?')) {
     // The provider forgets who was signed in, so that one browser can be several people.

@@ -57,11 +57,17 @@ public final class LoopbackCluster implements AutoCloseable {
      * @param roles of each node, separated by commas
      */
     public static LoopbackCluster startOnDirectory(Path root, List<String> roles, String settings) throws IOException {
+        return startEachOnDirectory(
+                root,
+                roles.stream()
+                        .map(own -> "spg99.node.roles = [%s]\n".formatted(own) + settings)
+                        .toList());
+    }
+
+    /** Does the same with a text of HOCON for each node, which overrides its roles and its ID. */
+    public static LoopbackCluster startEachOnDirectory(Path root, List<String> settings) throws IOException {
         return start(
-                new LoopbackCluster(root, true),
-                roles.size(),
-                node -> "spg99.node.roles = [%s]\n".formatted(roles.get(node - 1)) + settings,
-                Optional.empty());
+                new LoopbackCluster(root, true), settings.size(), node -> settings.get(node - 1), Optional.empty());
     }
 
     /** Starts one node for each of these texts of HOCON, which name its bucket and override its roles and its ID. */

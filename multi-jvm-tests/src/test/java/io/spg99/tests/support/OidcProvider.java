@@ -4,10 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.spg99.base.tls.TlsIdentity;
 import io.spg99.harness.client.Browser;
 import io.spg99.harness.process.ProcessOutput;
 import io.spg99.harness.process.Program;
 import io.spg99.harness.process.ReservedPorts;
+import io.spg99.operations.pki.PlatformPki;
 import io.spg99.testrules.WaitLimits;
 import java.io.IOException;
 import java.net.CookieManager;
@@ -17,6 +19,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Clock;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -39,6 +42,7 @@ public final class OidcProvider implements AutoCloseable {
     private final Path peopleFile;
     private final Path secretFile;
     private final int port;
+    private Optional<TlsIdentity> identity = Optional.empty();
     private Optional<Process> process = Optional.empty();
 
     /** Skips the test if the provider is not installed. */
@@ -49,8 +53,29 @@ public final class OidcProvider implements AutoCloseable {
         secretFile = Files.writeString(directory.resolve("client-secret-" + port), CLIENT_SECRET + "\n");
     }
 
+    /** Returns a provider whose certificate comes from a CA of its own. */
+    public static OidcProvider overHttps(Path directory) throws IOException {
+        OidcProvider provider = new OidcProvider(directory);
+        PlatformPki authority = PlatformPki.open(directory.resolve("pki-" + provider.port), Clock.systemUTC());
+        provider.identity = Optional.of(authority.gatewayServer(List.of("127.0.0.1")));
+        return provider;
+    }
+
     public String issuer() {
-        return "http://127.0.0.1:" + port;
+        return (identity.isPresent() ? "https" : "http") + "://127.0.0.1:" + port;
+    }
+
+    /** Returns the HOCON that makes this a node's provider for people. */
+    public String configuration(String name, boolean trustsItsAuthority) {
+        String authority = identity.filter(any -> trustsItsAuthority)
+                .map(own -> "ca-file = \"%s\"".formatted(own.ca()))
+                .orElse("");
+        return """
+                spg99.sign-in.providers.%s {
+                  issuer = "%s", client-id = %s, client-secret-file = "%s"
+                  %s
+                }
+                """.formatted(name, issuer(), CLIENT_ID, secretFile, authority);
     }
 
     /** Returns the options of {@code dev} that make this its provider for people. */
@@ -74,7 +99,7 @@ public final class OidcProvider implements AutoCloseable {
 
     /** Starts the provider with a new signing key, also after {@link #close}. */
     public void start(String consoleUrl) throws IOException {
-        Process started = new ProcessBuilder(
+        ProcessBuilder node = new ProcessBuilder(
                         "node",
                         SCRIPT.toString(),
                         modules.toString(),
@@ -83,8 +108,10 @@ public final class OidcProvider implements AutoCloseable {
                         peopleFile.toString(),
                         CLIENT_ID,
                         CLIENT_SECRET)
-                .redirectErrorStream(true)
-                .start();
+                .redirectErrorStream(true);
+        identity.ifPresent(own -> node.command()
+                .addAll(List.of(own.certificate().toString(), own.key().toString())));
+        Process started = node.start();
         process = Optional.of(started);
         ProcessOutput.of(started).await("The provider is ready", WaitLimits.HANG);
     }

@@ -6,7 +6,9 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -107,12 +109,18 @@ public final class Balance {
      */
     static List<MovableWriter> candidates(Collection<MovableWriter> writers, Set<String> buildsElsewhere) {
         record Kind(int magnitude, Optional<String> build) {}
-        Set<Kind> named = new HashSet<>();
-        return writers.stream()
-                .filter(writer -> writer.cpus() >= LEAST_CPUS && runsOn(writer, buildsElsewhere))
+        Map<Kind, MovableWriter> smallest = new LinkedHashMap<>();
+        for (MovableWriter writer : writers) {
+            if (writer.cpus() >= LEAST_CPUS && runsOn(writer, buildsElsewhere)) {
+                smallest.merge(
+                        new Kind(Math.getExponent(writer.cpus()), writer.build()),
+                        writer,
+                        (known, next) -> next.bytes() < known.bytes() ? next : known);
+            }
+        }
+        return smallest.values().stream()
                 .sorted(Comparator.comparingInt((MovableWriter writer) -> -Math.getExponent(writer.cpus()))
                         .thenComparingLong(MovableWriter::bytes))
-                .filter(writer -> named.add(new Kind(Math.getExponent(writer.cpus()), writer.build())))
                 .limit(MOST_CANDIDATES)
                 .toList();
     }
@@ -132,10 +140,7 @@ public final class Balance {
         boolean isTarget = move.to().equals(self.name());
         return others.stream()
                 .filter(other -> other.name().equals(isTarget ? move.from() : move.to()))
-                .anyMatch(partner -> partner.names(move)
-                        || (isTarget
-                                && partner.isFree()
-                                && best(partner, List.of(self)).isPresent()));
+                .anyMatch(partner -> partner.names(move) || (isTarget && partner.isFree() && canHelp(self, partner)));
     }
 
     private static Optional<Move> accept(Node self, Collection<Node> others) {
@@ -151,31 +156,41 @@ public final class Balance {
 
     /** Nodes with the same reports find the same pairs, so they invite different sources. The busiest chooses first. */
     private static Optional<Move> invite(Node self, Collection<Node> others) {
-        List<Node> sources = others.stream()
-                .filter(node -> node.isFree() && !node.report().candidates().isEmpty())
-                .sorted(Comparator.comparingDouble(Node::share).reversed().thenComparing(Node::name))
-                .toList();
-        if (sources.isEmpty() || self.share() >= CpuLoad.ROOMY) {
+        if (self.share() >= CpuLoad.ROOMY) {
             return Optional.empty();
         }
-        Set<String> invited = others.stream()
-                .flatMap(node -> node.report().move().stream())
-                .map(Move::from)
-                .collect(Collectors.toSet());
+        List<Node> sources = new ArrayList<>();
+        Set<String> invited = new HashSet<>();
+        for (Node other : others) {
+            if (other.report().move().isPresent()) {
+                invited.add(other.report().move().get().from());
+            } else if (other.isFree() && !other.report().candidates().isEmpty()) {
+                sources.add(other);
+            }
+        }
+        sources.removeIf(source -> invited.contains(source.name()));
+        // Most rounds end here, before all nodes are sorted and paired.
+        if (sources.stream().noneMatch(source -> canHelp(self, source))) {
+            return Optional.empty();
+        }
+        sources.sort(Comparator.comparingDouble(Node::share).reversed().thenComparing(Node::name));
         List<Node> targets = Stream.concat(Stream.of(self), others.stream())
                 .filter(node -> node.isFree() && node.share() < CpuLoad.ROOMY)
                 .sorted(IDLEST_FIRST)
                 .collect(Collectors.toCollection(ArrayList::new));
         for (Node source : sources) {
-            Optional<Move> move = invited.contains(source.name())
-                    ? Optional.empty()
-                    : best(source, targets).map(Option::move);
+            Optional<Move> move = best(source, targets).map(Option::move);
             if (move.filter(found -> found.to().equals(self.name())).isPresent()) {
                 return move;
             }
             move.ifPresent(found -> targets.removeIf(target -> target.name().equals(found.to())));
         }
         return Optional.empty();
+    }
+
+    private static boolean canHelp(Node target, Node source) {
+        return source.report().candidates().stream()
+                .anyMatch(writer -> option(writer, source, target).isPresent());
     }
 
     /** @param targets the idlest comes first */

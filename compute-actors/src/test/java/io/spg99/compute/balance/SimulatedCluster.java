@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.ToDoubleFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -277,10 +278,11 @@ final class SimulatedCluster {
     private Balance.Node report(Machine machine) {
         List<Balance.Node> others = new ArrayList<>(machines.size());
         int link = machine.name.hashCode() * machines.size();
+        Consumer<Balance.Node> receive = others::add;
         for (Machine other : machines) {
             int age = delays[Math.floorMod(link++, delays.length)];
             if (!other.equals(machine) && age < other.reports.size()) {
-                other.reports.get(age).ifPresent(others::add);
+                other.reports.get(age).ifPresent(receive);
             }
         }
         long room = machine.memory - machine.usedBytes;

@@ -135,41 +135,10 @@ public interface ClusterNodes {
             roles = List.copyOf(roles);
         }
 
-        public ClusterNode withDrainObstacle(@Nullable String obstacle) {
+        /** Adds what only the running node itself reports. */
+        public ClusterNode withReport(@Nullable String obstacle, @Nullable NodeRoom memory, @Nullable NodeCpu load) {
             return new ClusterNode(
-                    name, address, roles, version, state, since, drained, databases, zone, obstacle, room, cpu);
-        }
-
-        public ClusterNode withRoom(@Nullable NodeRoom reported) {
-            return new ClusterNode(
-                    name,
-                    address,
-                    roles,
-                    version,
-                    state,
-                    since,
-                    drained,
-                    databases,
-                    zone,
-                    drainObstacle,
-                    reported,
-                    cpu);
-        }
-
-        public ClusterNode withCpu(@Nullable NodeCpu reported) {
-            return new ClusterNode(
-                    name,
-                    address,
-                    roles,
-                    version,
-                    state,
-                    since,
-                    drained,
-                    databases,
-                    zone,
-                    drainObstacle,
-                    room,
-                    reported);
+                    name, address, roles, version, state, since, drained, databases, zone, obstacle, memory, load);
         }
     }
 }

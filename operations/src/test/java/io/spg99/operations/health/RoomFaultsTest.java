@@ -32,8 +32,8 @@ class RoomFaultsTest {
     /** Sizes are in MB. Each node also has 50 MB of idle databases. */
     private static ClusterNode node(String name, long size, long busy, int waiting, long refused, boolean open) {
         long left = Math.max(0, size * 9 / 10 - busy);
-        return unmeasured(name, open ? "up" : "draining")
-                .withRoom(new NodeRoom(size * MB, (busy + 50) * MB, 50 * MB, left * MB, waiting, refused, open));
+        NodeRoom room = new NodeRoom(size * MB, (busy + 50) * MB, 50 * MB, left * MB, waiting, refused, open);
+        return unmeasured(name, open ? "up" : "draining").withReport(null, room, null);
     }
 
     private static ClusterNode node(String name, long size, long busy) {
@@ -123,7 +123,8 @@ class RoomFaultsTest {
     }
 
     private static ClusterNode loaded(String name, double load, boolean open) {
-        return node(name, 1000, 100, 0, 0, open).withCpu(new NodeCpu(4, load, load >= 0.85));
+        ClusterNode node = node(name, 1000, 100, 0, 0, open);
+        return node.withReport(null, node.room(), new NodeCpu(4, load, load >= 0.85));
     }
 
     @Test

@@ -178,12 +178,10 @@ record NodeTable(NodeRecords records, List<SeenMember> members, Map<Long, Load> 
         Optional<Integer> databases = load(member)
                 .filter(load -> member.reachable() && member.facts().has(NodeRole.COMPUTE))
                 .map(Load::databases);
+        String obstacle =
+                state.equals("draining") ? load(member).map(Load::obstacle).orElse(null) : null;
         ClusterNode node = node(member.name(), member.facts(), state, since, drained, databases)
-                .withRoom(room(member).orElse(null))
-                .withCpu(cpu(member).orElse(null));
-        if (state.equals("draining")) {
-            node = node.withDrainObstacle(load(member).map(Load::obstacle).orElse(null));
-        }
+                .withReport(obstacle, room(member).orElse(null), cpu(member).orElse(null));
         return new Row(node, member.facts(), Optional.of(member));
     }
 

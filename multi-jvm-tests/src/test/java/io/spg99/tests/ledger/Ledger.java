@@ -71,6 +71,7 @@ public final class Ledger implements AutoCloseable {
     private final List<Thread> threads = new ArrayList<>();
     private final AtomicLong longestNanos = new AtomicLong();
     private final AtomicLong longestGapNanos = new AtomicLong();
+    private final AtomicLong lastFailedRequestNanos = new AtomicLong(System.nanoTime());
     private volatile boolean running = true;
     private volatile Progress progress = new Progress(0);
 
@@ -213,6 +214,11 @@ public final class Ledger implements AutoCloseable {
         return Map.copyOf(failures);
     }
 
+    /** Returns true if a statement or a login has failed that began after this {@link System#nanoTime}. */
+    public boolean hasFailedRequestAfter(long nanos) {
+        return lastFailedRequestNanos.get() > nanos;
+    }
+
     /** The longest that a client waited for the answer to one transaction, since this was last asked. */
     public long takeLongestMillis() {
         return TimeUnit.NANOSECONDS.toMillis(longestNanos.getAndSet(0));
@@ -227,7 +233,8 @@ public final class Ledger implements AutoCloseable {
         return DriverManager.getConnection(url, login);
     }
 
-    private void failed(SQLException e) {
+    private void failed(SQLException e, long beganNanos) {
+        lastFailedRequestNanos.accumulateAndGet(beganNanos, Math::max);
         failures.merge(String.valueOf(e.getSQLState()), 1, Integer::sum);
         // Nobody may be there for a while: to ask as fast as can be would take the processors from whoever is to come
         // back.
@@ -258,14 +265,16 @@ public final class Ledger implements AutoCloseable {
 
         void run() {
             while (running) {
+                long began = System.nanoTime();
                 try (Connection connection = connect();
                         PreparedStatement statement = connection.prepareStatement(TRANSFER)) {
                     while (running) {
+                        began = System.nanoTime();
                         transfer(statement, next());
                         pause();
                     }
                 } catch (SQLException e) {
-                    failed(e);
+                    failed(e, began);
                 }
             }
         }
@@ -328,14 +337,16 @@ public final class Ledger implements AutoCloseable {
 
         void run() {
             while (running) {
+                long began = System.nanoTime();
                 try (Connection connection = connect();
                         Statement statement = connection.createStatement()) {
                     while (running) {
+                        began = System.nanoTime();
                         audit(statement);
                         pause();
                     }
                 } catch (SQLException e) {
-                    failed(e);
+                    failed(e, began);
                 }
             }
         }

@@ -1,20 +1,23 @@
 package io.spg99.tests.cluster.balance;
 
+import static io.spg99.testrules.Jdbc.execute;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.base.file.FileTree;
+import io.spg99.compute.image.BaseImages;
 import io.spg99.harness.DevProcess;
 import io.spg99.harness.LoopbackCluster;
 import io.spg99.harness.NodeLogs;
+import io.spg99.harness.PostgresProcesses;
 import io.spg99.harness.client.ApiClient;
 import io.spg99.harness.client.EventFollower;
+import io.spg99.harness.process.ProcessSignal;
 import io.spg99.harness.process.Program;
 import io.spg99.testrules.Slow;
 import io.spg99.testrules.WaitLimits;
-import io.spg99.tests.support.FirstColumn;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -30,6 +33,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -40,6 +44,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.parallel.Isolated;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** The compute nodes db2 and db3 have one CPU each, and two busy databases start on the same one. */
 @Slow.Cluster
@@ -51,12 +57,17 @@ class BalanceIT {
     private static final String TENANT = "acme";
     private static final String DATABASES = "/v2/tenants/" + TENANT + "/dbs";
     private static final String COMPUTE = "control, compute, safekeeper";
+    private static final String TRANSACTION = "BEGIN; SELECT txid_current()";
 
     /** A rate is measured over this many statements, which must end before the move begins. */
     private static final int MEASURED_WORK = 200;
 
     private final List<BusyDatabase> pair = new ArrayList<>();
-    private final List<Connection> transactions = new ArrayList<>();
+
+    /** Sessions that keep a move from going on. */
+    private final List<Connection> blockers = new ArrayList<>();
+
+    private final List<Integer> killed = new ArrayList<>();
 
     private Path directory;
     private LoopbackCluster cluster;
@@ -76,7 +87,10 @@ class BalanceIT {
         directory = DevProcess.temporaryDirectory();
         cluster = LoopbackCluster.startOnDirectory(
                 directory, List.of("control, gateway, safekeeper, pageserver", COMPUTE, COMPUTE), """
-                spg99.gateway.wake-timeout = 2m
+                spg99.gateway { wake-timeout = 2m, pool.freeze-timeout = 2m }
+                spg99.lifecycle.handoff {
+                  retry-min = 15s, drain-limit = 1m, stop-limit = 1m, switch-limit = 1m, freeze-limit = 2m
+                }
                 pekko.cluster.failure-detector.acceptable-heartbeat-pause = 4s
                 """);
         api = cluster.api();
@@ -98,7 +112,7 @@ class BalanceIT {
 
     @AfterEach
     void endClients() throws SQLException {
-        endTransactions();
+        endBlockers();
         for (BusyDatabase database : pair) {
             database.close();
         }
@@ -133,7 +147,7 @@ class BalanceIT {
             assertNoFailures();
             long waitOfMove = moved.ledger.takeLongestMillis();
             double apart = workPerSecond();
-            BusyDatabase stayed = pair.get(1 - pair.indexOf(moved));
+            BusyDatabase stayed = besides(moved);
             assertEquals("db" + source, view(stayed).path("worker_id").asText());
             long waitOfResize = longestWaitOfResize(stayed);
 
@@ -154,49 +168,146 @@ class BalanceIT {
                             .reason());
         }
         assertNoFailures();
-        for (BusyDatabase database : pair) {
-            database.stopAndVerify();
-        }
+        verifyLedgers();
     }
 
     @Test
     @Order(2)
-    void givenAMove_whenItsTargetIsKilled_thenNobodyNotices_andWhenItsSourceIs_thenOnlyRunningStatementsFail()
+    void givenAMoveThatWaits_whenItsTargetIsKilled_thenNobodyNotices_andWhenItsSourceIs_thenOnlyWorkOnThatFails()
             throws Exception {
         startPair();
-        beginTransactions(pair);
-        BusyDatabase first = awaitOne(pair, BalanceIT::isHeld);
-        cluster.node(target).kill();
-        for (Connection transaction : transactions) {
-            transaction.commit();
+        block(pair, TRANSACTION);
+        restartKilled();
+        BusyDatabase first = awaitOne(pair, BalanceIT::awaitsTransaction);
+        kill(target);
+        for (Connection transaction : blockers) {
+            execute(transaction, "COMMIT");
         }
-        endTransactions();
-        await(
-                "the move is given up",
-                () -> view(first).path("scale_state").asText().equals("STEADY"));
+        endBlockers();
+        awaitState(first, "STEADY");
         assertNoFailures();
         assertEquals("db" + source, view(first).path("worker_id").asText());
 
         // The first database is not tried again at once, so the other one moves next.
-        BusyDatabase second = pair.get(1 - pair.indexOf(first));
-        beginTransactions(List.of(second));
-        cluster.node(target).startAgain();
-        cluster.awaitReady();
-        giveOneCpu(target);
-        awaitOne(List.of(second), BalanceIT::isHeld);
-        cluster.node(source).kill();
+        BusyDatabase second = besides(first);
+        block(List.of(second), TRANSACTION);
+        restartKilled();
+        awaitOne(List.of(second), BalanceIT::awaitsTransaction);
+        assertNoFailures();
+        long lost = kill(source);
 
+        second.assertOnlyRunningStatementsFailed(lost);
+        first.assertOnlyRunningStatementsFailed(lost);
+        assertThrows(SQLException.class, () -> execute(blockers.getFirst(), "COMMIT"));
+        awaitPairOn(target);
+        verifyLedgers();
+    }
+
+    enum Victim {
+        SOURCE,
+        TARGET
+    }
+
+    record Death(Victim victim, String state) {}
+
+    static Stream<Death> deaths() {
+        return Stream.of(new Death(Victim.TARGET, "STARTING_NEW"), new Death(Victim.SOURCE, "STOPPING_OLD"));
+    }
+
+    /** A pinned session makes the drain last, and a suspended server the state after it. */
+    @ParameterizedTest
+    @MethodSource("deaths")
+    @Order(3)
+    void givenAGatewayThatHoldsAllClients_whenANodeOfTheMoveIsKilled_thenNoneOfThemGetsAnError(Death death)
+            throws Exception {
+        startPair();
+        block(pair, "SELECT pg_advisory_lock(1)");
+        restartKilled();
+        BusyDatabase moving =
+                awaitOne(pair, view -> view.path("scale_state").asText().equals("DRAINING"));
+        await("the Gateway holds the clients", () -> waitingClients(moving) == BusyDatabase.BUSY_SESSIONS);
+        List<Long> suspended = processesThatEnd(death.state(), moving);
+        for (long pid : suspended) {
+            ProcessSignal.STOP.send(pid);
+        }
+        for (Connection pinned : blockers) {
+            execute(pinned, "SELECT pg_advisory_unlock(1)");
+        }
+        awaitState(moving, death.state());
+
+        long lost = kill(death.victim() == Victim.SOURCE ? source : target);
+        for (long pid : suspended) {
+            ProcessSignal.CONT.send(pid);
+        }
+
+        moving.assertNoFailures();
+        System.out.printf(
+                "[figures] %s: the clients went on after %d ms%n", death, (System.nanoTime() - lost) / 1_000_000);
+        if (death.victim() == Victim.SOURCE) {
+            besides(moving).assertOnlyRunningStatementsFailed(lost);
+        } else {
+            besides(moving).assertNoFailures();
+        }
+        for (Connection idle : blockers) {
+            execute(idle, "SELECT 1");
+        }
+        awaitPairOn(death.victim() == Victim.SOURCE ? target : source);
+        verifyLedgers();
+    }
+
+    /** Returns the candidate's processes, or those that the writer needs for its last commit and its shutdown. */
+    private List<Long> processesThatEnd(String state, BusyDatabase database) {
+        String id = view(database).path("id").asText();
+        if (state.equals("STARTING_NEW")) {
+            return PostgresProcesses.ofDatabase(cluster.data(target), id);
+        }
+        long postmaster = PostgresProcesses.postmaster(cluster.data(source), id);
+        return PostgresProcesses.ofDatabase(cluster.data(source), id).stream()
+                .filter(pid -> pid == postmaster || PostgresProcesses.title(pid).contains(BaseImages.SUPERUSER))
+                .toList();
+    }
+
+    private long waitingClients(BusyDatabase database) {
+        return api
+                .get(DATABASES + "/" + database.name + "/clients")
+                .body()
+                .path("items")
+                .findValuesAsText("state")
+                .stream()
+                .filter("waiting"::equals)
+                .count();
+    }
+
+    /** Returns the {@link System#nanoTime} from which the node's servers are gone. */
+    private long kill(int node) {
+        killed.add(node);
+        cluster.node(node).kill();
+        await(
+                "the end of its servers",
+                () -> PostgresProcesses.workingBelow(cluster.data(node)).isEmpty());
+        return System.nanoTime();
+    }
+
+    /** A test calls this when its pair is busy, so the time until the move passes while the node starts. */
+    private void restartKilled() {
+        for (int node : killed) {
+            cluster.node(node).startAgain();
+            cluster.awaitReady();
+            giveOneCpu(node);
+        }
+        killed.clear();
+    }
+
+    private void awaitPairOn(int node) {
         for (BusyDatabase database : pair) {
             await(
-                    "a new writer",
-                    () -> view(database).path("worker_id").asText().equals("db" + target));
-            Map<String, Integer> failures = database.checkAndGetFailures();
-            System.out.println("[figures] errors after the loss of the source: " + failures);
-            assertTrue(
-                    failures.values().stream().mapToInt(Integer::intValue).sum() <= BusyDatabase.BUSY_SESSIONS,
-                    failures::toString);
-            database.stopAndVerify();
+                    "a writer on db" + node,
+                    () -> view(database).path("worker_id").asText().equals("db" + node));
         }
+    }
+
+    private void awaitState(BusyDatabase database, String state) {
+        await(state, () -> view(database).path("scale_state").asText().equals(state));
     }
 
     /** A database wakes on the node of its actor, so two of any three share one. */
@@ -237,25 +348,23 @@ class BalanceIT {
     }
 
     /** Returns true if the candidate has caught up, and the handoff waits for an open transaction. */
-    private static boolean isHeld(JsonNode view) {
+    private static boolean awaitsTransaction(JsonNode view) {
         return view.path("scale_state").asText().equals("PREPARING")
                 && view.path("scale_failure_reason").asText().contains("waiting for a transaction");
     }
 
-    private void beginTransactions(List<BusyDatabase> databases) throws SQLException {
+    private void block(List<BusyDatabase> databases, String sql) throws SQLException {
         for (BusyDatabase database : databases) {
-            Connection connection = database.connect();
-            transactions.add(connection);
-            connection.setAutoCommit(false);
-            FirstColumn.number(connection, "SELECT txid_current()");
+            blockers.add(database.connect());
+            execute(blockers.getLast(), sql);
         }
     }
 
-    private void endTransactions() throws SQLException {
-        for (Connection connection : transactions) {
+    private void endBlockers() throws SQLException {
+        for (Connection connection : blockers) {
             connection.close();
         }
-        transactions.clear();
+        blockers.clear();
     }
 
     private long longestWaitOfResize(BusyDatabase database) throws Exception {
@@ -283,8 +392,18 @@ class BalanceIT {
 
     private void assertNoFailures() throws InterruptedException, SQLException {
         for (BusyDatabase database : pair) {
-            assertEquals(Map.of(), database.checkAndGetFailures(), database.name);
+            database.assertNoFailures();
         }
+    }
+
+    private void verifyLedgers() throws InterruptedException, SQLException {
+        for (BusyDatabase database : pair) {
+            database.stopAndVerify();
+        }
+    }
+
+    private BusyDatabase besides(BusyDatabase one) {
+        return pair.get(1 - pair.indexOf(one));
     }
 
     private BusyDatabase awaitOne(List<BusyDatabase> among, Predicate<JsonNode> wanted) {

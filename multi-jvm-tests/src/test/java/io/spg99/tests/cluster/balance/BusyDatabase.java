@@ -1,6 +1,7 @@
 package io.spg99.tests.cluster.balance;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.testrules.WaitLimits;
@@ -40,10 +41,13 @@ final class BusyDatabase implements AutoCloseable {
     private final String password;
     private final AtomicLong counted = new AtomicLong();
     private final Map<String, Integer> failures = new ConcurrentHashMap<>();
+    private final AtomicLong lastFailedRequestNanos = new AtomicLong(System.nanoTime());
     private final List<Thread> threads = new ArrayList<>();
 
-    /** Its session is between two transactions whenever a node is killed. */
-    private final PreparedStatement resting;
+    /** Their sessions are between two transactions whenever a node is killed. The first goes on before a writer does. */
+    private final PreparedStatement early;
+
+    private final PreparedStatement late;
 
     private volatile boolean running = true;
 
@@ -55,8 +59,10 @@ final class BusyDatabase implements AutoCloseable {
         this.password = password;
         this.ledger = new Ledger(url, user, password).thinking(Duration.ofMillis(100));
         ledger.createTable();
-        this.resting = connect().prepareStatement(COUNT);
-        count(resting, 1);
+        this.early = connect().prepareStatement(COUNT);
+        this.late = connect().prepareStatement(COUNT);
+        count(early, 1);
+        count(late, 1);
     }
 
     Connection connect() throws SQLException {
@@ -72,13 +78,16 @@ final class BusyDatabase implements AutoCloseable {
 
     private void keepCounting() {
         while (running) {
+            long began = System.nanoTime();
             try (Connection connection = connect();
                     PreparedStatement statement = connection.prepareStatement(COUNT)) {
                 while (running) {
+                    began = System.nanoTime();
                     count(statement, ROWS);
                     counted.incrementAndGet();
                 }
             } catch (SQLException e) {
+                lastFailedRequestNanos.accumulateAndGet(began, Math::max);
                 failures.merge(String.valueOf(e.getSQLState()), 1, Integer::sum);
             }
         }
@@ -97,13 +106,26 @@ final class BusyDatabase implements AutoCloseable {
         return counted.get();
     }
 
-    /** Fails unless the ledger and a resting session go on. Returns how often the clients have got each SQLSTATE. */
-    Map<String, Integer> checkAndGetFailures() throws InterruptedException, SQLException {
+    /** Fails unless all sessions go on. Returns how often the clients have got each SQLSTATE. */
+    private Map<String, Integer> checkAndGetFailures() throws InterruptedException, SQLException {
+        count(early, 2);
         ledger.awaitProgress(5);
-        count(resting, 2);
+        count(late, 2);
         Map<String, Integer> all = new HashMap<>(failures);
         ledger.failures().forEach((state, times) -> all.merge(state, times, Integer::sum));
         return all;
+    }
+
+    void assertNoFailures() throws InterruptedException, SQLException {
+        assertEquals(Map.of(), checkAndGetFailures(), name);
+    }
+
+    /** @param lostNanos when the writer's processes had ended; a later statement or login can only have waited */
+    void assertOnlyRunningStatementsFailed(long lostNanos) throws InterruptedException, SQLException {
+        Map<String, Integer> all = checkAndGetFailures();
+        System.out.println("[figures] errors after the loss of a writer that served: " + all);
+        assertFalse(lastFailedRequestNanos.get() > lostNanos || ledger.hasFailedRequestAfter(lostNanos), all::toString);
+        assertTrue(all.values().stream().mapToInt(Integer::intValue).sum() <= BUSY_SESSIONS, all::toString);
     }
 
     void stopAndVerify() throws InterruptedException, SQLException {
@@ -119,6 +141,7 @@ final class BusyDatabase implements AutoCloseable {
     public void close() throws SQLException {
         running = false;
         ledger.close();
-        resting.getConnection().close();
+        early.getConnection().close();
+        late.getConnection().close();
     }
 }

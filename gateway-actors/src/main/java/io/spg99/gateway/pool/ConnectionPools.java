@@ -161,6 +161,7 @@ public final class ConnectionPools {
             case PoolsCommand.Freeze freeze -> onFreeze(freeze);
             case PoolsCommand.FreezeForSleep freeze -> onFreezeForSleep(freeze);
             case PoolsCommand.Resume resume -> onResume();
+            case PoolsCommand.ResumeUnlessDrained resume -> undrained().ifPresent(this::thawAndTell);
             case PoolsCommand.WriterGone gone -> onWriterGone(gone.reason());
             case PoolsCommand.Ended ended -> goneGeneration = Math.max(goneGeneration, ended.generation());
             case PoolsCommand.Refuse refuse -> onRefuse(refuse.answer());
@@ -313,7 +314,7 @@ public final class ConnectionPools {
     }
 
     private void lookIfDrained() {
-        freezing.filter(current -> !current.drained()).ifPresent(current -> {
+        undrained().ifPresent(current -> {
             boolean drained = leases.keySet().stream()
                     .allMatch(gateway -> draining.containsKey(gateway)
                             && draining.get(gateway).running() == 0
@@ -334,7 +335,11 @@ public final class ConnectionPools {
     }
 
     private void onResume() {
-        freezing.filter(current -> !current.drained()).ifPresentOrElse(this::thawAndTell, this::thaw);
+        undrained().ifPresentOrElse(this::thawAndTell, this::thaw);
+    }
+
+    private Optional<Freezing> undrained() {
+        return freezing.filter(current -> !current.drained());
     }
 
     private void thawAndTell(Freezing current) {

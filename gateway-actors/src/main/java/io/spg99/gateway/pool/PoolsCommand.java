@@ -37,6 +37,11 @@ public sealed interface PoolsCommand {
         INSTANCE
     }
 
+    /** Like {@link Resume}, but a freeze that has drained holds on, because its sender is about to stop the writer. */
+    enum ResumeUnlessDrained implements PoolsCommand {
+        INSTANCE
+    }
+
     /**
      * The current or starting writer is gone. All its leases are revoked. New Acquires wait, or are refused after
      * {@link Refuse}.

@@ -199,6 +199,28 @@ class ConnectionPoolsTest {
     }
 
     @Test
+    void givenADrainLimit_whenItPassesJustAfterTheDrain_thenNoClientGetsToTheWriterThatStops() {
+        TestProbe<FreezeEvent> freezes = actors.createTestProbe();
+        ready(2);
+        acquire("gw1", one);
+        one.expectMessage(granted(2));
+        pools.tell(new PoolsCommand.Freeze(TTL, freezes.ref()));
+        int inVain = one.expectMessageClass(LeaseEvent.Frozen.class).freeze();
+        pools.tell(PoolsCommand.ResumeUnlessDrained.INSTANCE);
+        freezes.expectMessage(new FreezeEvent.Thawed(2, 0, 0));
+        one.expectMessage(new LeaseEvent.Resumed(2, inVain));
+
+        pools.tell(new PoolsCommand.Freeze(TTL, freezes.ref()));
+        int freeze = one.expectMessageClass(LeaseEvent.Frozen.class).freeze();
+        gateway(new LeaseCommand.Draining("gw1", 2, freeze, 0, 0, false));
+        pools.tell(PoolsCommand.ResumeUnlessDrained.INSTANCE);
+        freezes.expectMessage(new FreezeEvent.Drained(2));
+        pools.tell(new PoolsCommand.WriterGone(LeaseEvent.Reason.WRITER_LOST));
+
+        one.expectMessage(new LeaseEvent.Revoked(2, LeaseEvent.Reason.WRITER_LOST));
+    }
+
+    @Test
     void givenAFreezeForSleep_whenAnotherIsAskedFor_thenTheFirstHoldsUntilItIsDrained() {
         TestProbe<FreezeEvent> first = actors.createTestProbe();
         TestProbe<FreezeEvent> second = actors.createTestProbe();

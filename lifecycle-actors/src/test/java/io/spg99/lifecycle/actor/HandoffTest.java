@@ -299,12 +299,23 @@ class HandoffTest {
         PoolsCommand.Freeze freeze = freeze();
         world.expectWritten(DatabaseEvent.DrainStarted.class);
         world.timePasses(Duration.ofMillis(500));
-        world.expectPools(PoolsCommand.Resume.class);
+        world.expectPools(PoolsCommand.ResumeUnlessDrained.class);
         freeze.replyTo().tell(new FreezeEvent.Thawed(2, 0, 1));
         assertTrue(world.expectWritten(DatabaseEvent.HandoffPostponed.class)
                 .reason()
                 .contains("pinned_sessions=1"));
         assertEquals(2, world.started.size(), "the candidate follows on");
+    }
+
+    @Test
+    void givenADrainThatEndsAtItsLimit_thenTheClientsStayHeldAndTheWriterHandsOver() {
+        scale(Profile.L2);
+        prepare(3);
+        PoolsCommand.Freeze freeze = freeze();
+        world.expectWritten(DatabaseEvent.DrainStarted.class);
+        world.timePasses(Duration.ofMillis(500));
+        world.expectPools(PoolsCommand.ResumeUnlessDrained.class);
+        drained(freeze);
     }
 
     @Test
@@ -592,7 +603,7 @@ class HandoffTest {
         for (int attempt = 1; attempt <= 3; attempt++) {
             PoolsCommand.Freeze freeze = freeze();
             world.timePassesUntilItActs(Duration.ofMillis(500));
-            world.expectPools(PoolsCommand.Resume.class);
+            world.expectPools(PoolsCommand.ResumeUnlessDrained.class);
             freeze.replyTo().tell(new FreezeEvent.Thawed(2, 0, 1));
             world.expectPools(PoolsCommand.Resume.class);
             if (attempt < 3) {

@@ -415,11 +415,11 @@ public final class Handoff {
         };
     }
 
-    /** The pools answer Resume with Thawed, which says what blocked the drain. */
+    /** The pools answer with Thawed, which says what blocked the drain, unless their Drained is on its way already. */
     private DatabaseStep onDrainLimit(Existing database, Draining draining) {
         return draining.actorLeaves() || (draining.candidate().forMove() && move.isUrgent(database.generation()))
                 ? stopWriter(database, draining, false)
-                : DatabaseStep.act(() -> pools.tell(PoolsCommand.Resume.INSTANCE));
+                : DatabaseStep.act(() -> pools.tell(PoolsCommand.ResumeUnlessDrained.INSTANCE));
     }
 
     /** @param drained false if sessions still use the writer; a clean shutdown ends them before it saves sequences */

@@ -20,6 +20,7 @@ test('a move is one row, among the events that belong to no operation', () => {
   const phases = ['STEADY', 'COOLDOWN', 'SWITCHING', 'STARTING_NEW', 'STOPPING_OLD', 'DRAINING', 'FREEZING', 'PREPARING'];
   const steps = phases.map((phase, i) => event(phase, 19 - i, { kind: 'scale_state', operation_id: 'move' }));
   assert.deepEqual(names(rowsOf([event('stopped', 30), ...steps, event('ready', 1)], [record('move', 12)])), ['stopped', 'move', 'ready']);
+  assert.equal(rowsOf(steps, [record('move', 12)])[0].first.to, 'PREPARING', 'this event says why');
   assert.deepEqual(names(rowsOf(steps, [])), phases, 'events without a record stay');
 });
 

@@ -2,7 +2,8 @@
 
 /** @typedef {import('../api/types.js').Happening} Happening */
 /** @typedef {import('../api/types.js').Operation} Operation */
-/** @typedef {{at: string, event: Happening} | {at: string, operation: Operation, requests: Happening[]}} Row */
+/** @typedef {{at: string, operation: Operation, requests: Happening[], first?: Happening}} RecordRow */
+/** @typedef {{at: string, event: Happening} | RecordRow} Row */
 
 /** How the server's reason for a change shows its cause. @type {Record<string, RegExp>} */
 const CAUSES = {
@@ -25,7 +26,8 @@ const ROUTINE = /^((timeline )?created|timeline restored|a client is waiting|(a 
  * @returns {Row[]}
  */
 export function rowsOf(events, records) {
-  const byId = new Map(records.map((operation) => [operation.id, { at: operation.started_at, operation, requests: /** @type {Happening[]} */ ([]) }]));
+  /** @type {Map<string, RecordRow>} */
+  const byId = new Map(records.map((operation) => [operation.id, { at: operation.started_at, operation, requests: [] }]));
   /** @type {Row[]} */
   const rows = [...byId.values()];
   for (const event of events) {
@@ -34,6 +36,8 @@ export function rowsOf(events, records) {
       rows.push({ at: event.at, event });
     } else if (event.kind === 'operation') {
       row.requests.push(event);
+    } else {
+      row.first = event;
     }
   }
   return rows.sort((one, other) => Date.parse(other.at) - Date.parse(one.at));

@@ -36,7 +36,7 @@ export async function loadTexts(rows) {
 export function happeningView(row, named) {
   const what =
     'operation' in row
-      ? html`${operationTexts?.recordView(row.operation, named)} ${row.requests.map(requesterView)}`
+      ? html`${operationTexts?.recordView(row, named)} ${row.requests.map(requesterView)}`
       : (row.event.kind === 'operation' ? requestView : changeView)(row.event, named);
   return html`<li>
     <time datetime=${row.at} title=${moment(row.at)}>${ago(row.at)}</time>

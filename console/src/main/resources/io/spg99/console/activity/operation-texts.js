@@ -8,16 +8,19 @@ import { hasText, t } from '../ui/words.js';
 import './words-operations.js';
 
 /**
- * @param {import('../api/types.js').Operation} operation
+ * Nobody requests a move to another node, so only its first event says why it has begun.
+ *
+ * @param {import('./activity-rows.js').RecordRow} row
  * @param {boolean} named whether to say which database it is about
  */
-export function recordView(operation, named) {
+export function recordView({ operation, first }, named) {
   const { state, tenant, database, progress, error, losses } = operation;
   const { kind, target } = operation.kind === 'restore' && operation.target === 'undo' ? { kind: 'undo', target: null } : operation;
   const title = hasText(`op_${kind}`) ? t(`op_${kind}`) : kind;
   return html`${named && database ? html`<b>${tenant} / ${database}</b> ` : nothing}${target ? `${title}: ${target}` : title}
     <span class="state ${state}"><i aria-hidden="true"></i>${t(`op_${state}`)}</span>
     ${mayCancel(operation, may, mayManageNodes()) ? html`<button class="quiet" @click=${() => askToCancel(operation, title)}>${t('op_cancel')}</button>` : nothing}
+    ${kind === 'node_move' && first?.from === 'STEADY' ? html`<small class="change">${t('reason')}: <span lang="en">${first.reason}</span></small>` : nothing}
     ${progress || error ? html`<small class="change ${state === 'failed' ? 'problem' : ''}" lang="en">${error ?? progress}</small>` : nothing}
     ${lossesView(t(state === 'running' ? 'losses_expected' : 'losses_had'), losses)} ${upgradedView(operation)}`;
 }

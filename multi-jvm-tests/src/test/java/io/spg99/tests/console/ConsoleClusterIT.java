@@ -159,6 +159,8 @@ class ConsoleClusterIT {
 
         press("Undrain", "db2");
         browser.see("[data-state=up] h3", "db2");
+        browser.run("location.hash = arguments[0]", SHOP);
+        browser.see(".happenings li", "Reason: the database moves to another node");
     }
 
     private void press(String action, String node) {

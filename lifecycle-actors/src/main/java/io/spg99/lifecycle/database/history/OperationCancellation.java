@@ -56,7 +56,9 @@ public record OperationCancellation(
                         "a new server follows the database's settings: give logical_replication, outgoing_connections"
                                 + " and preload_libraries their former values with 'spg99 db set " + name + "'");
             case NODE_MOVE ->
-                refuse(replyTo, "a move to another node follows the state of the nodes: cancel the drain of the node");
+                refuse(
+                        replyTo,
+                        "a move to another node follows the state of the nodes: if a drain has begun it, cancel that drain");
             case TABLE_RESTORE, IMPORT, VERIFY, REPAIR, GROUP_DRAIN, GROUP_RECOVERY, NODE_DRAIN ->
                 throw new IllegalStateException("no Database actor runs this operation: kind=" + operation.kind());
         };

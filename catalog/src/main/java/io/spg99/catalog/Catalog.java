@@ -33,6 +33,7 @@ import io.spg99.catalog.record.LogRows;
 import io.spg99.catalog.record.StatementRows;
 import io.spg99.catalog.role.RoleLogins;
 import io.spg99.catalog.role.SharedRoleRows;
+import io.spg99.catalog.schema.AuditIndexes;
 import io.spg99.catalog.schema.FormatRows;
 import io.spg99.catalog.schema.Migrations;
 import io.spg99.catalog.secret.MasterKey;
@@ -130,6 +131,11 @@ public final class Catalog implements AutoCloseable {
             sql.close();
             throw e;
         }
+    }
+
+    /** Begins the part of the migration that runs while the platform serves. */
+    public void buildMissingIndexes() {
+        AuditIndexes.start(sql);
     }
 
     /** Tests read the statistics of the catalog's own connections through this. */

@@ -40,7 +40,7 @@ public record AuditSearch(
         Optional<String> result,
         Optional<String> person) {
 
-    /** Each has an index in {@code audit-search.sql}. */
+    /** Each has an index in {@code audit-indexes.sql}. */
     private record Column(String condition, String order) {
 
         static Column exact(String expression) {

@@ -1,5 +1,6 @@
 package io.spg99.catalog.schema;
 
+import static io.spg99.catalog.sql.Queries.FLAG;
 import static io.spg99.catalog.sql.Queries.TEXT;
 import static io.spg99.catalog.sql.Queries.one;
 import static io.spg99.catalog.sql.Queries.query;
@@ -16,7 +17,7 @@ import java.util.List;
 
 /**
  * Brings the catalog's tables to what this program needs. Each script runs once, in its own transaction, which also
- * records its name in {@code catalog.script}.
+ * records its name in {@code catalog.script}. Other nodes serve meanwhile, so a script must not lock a table for long.
  *
  * <p>Releases up to 0.6.0 record no names. They run the unnumbered scripts up to {@code grants.sql} at every start, so
  * each of these skips what exists. A later script must leave them nothing to do: it may not drop what they create, or
@@ -75,7 +76,8 @@ public final class Migrations {
             "usage-months.sql",
             "changes.sql",
             "erasures.sql",
-            "audit-search.sql");
+            "audit-search.sql",
+            AuditIndexes.SCRIPT);
 
     /** The number of each of the first scripts is also a version of the catalog, by which earlier releases know it. */
     private static final int NUMBERED = 9;
@@ -116,7 +118,8 @@ public final class Migrations {
                         + " (name text PRIMARY KEY, applied_at timestamptz NOT NULL DEFAULT now())");
                 List<String> recorded = query(connection, "SELECT name FROM catalog.script", TEXT);
                 for (int number = 1; number <= count; number++) {
-                    if (!recorded.contains(SCRIPTS.get(number - 1))) {
+                    String name = SCRIPTS.get(number - 1);
+                    if (!recorded.contains(name) && !isBuiltLater(connection, name)) {
                         apply(connection, number, version);
                     }
                 }
@@ -124,6 +127,10 @@ public final class Migrations {
                 statement.execute("SELECT pg_advisory_unlock(" + LOCK + ")");
             }
         }
+    }
+
+    private static boolean isBuiltLater(Connection connection, String name) throws SQLException {
+        return name.equals(AuditIndexes.SCRIPT) && one(connection, "SELECT EXISTS (SELECT FROM catalog.audit)", FLAG);
     }
 
     /** Records the format's version in the caller's transaction. Repeating it is harmless. */
@@ -146,7 +153,8 @@ public final class Migrations {
         connection.setAutoCommit(false);
         try (Statement statement = connection.createStatement()) {
             if (number > Math.min(version, NUMBERED)) {
-                statement.execute(script(name));
+                // PostgreSQL refuses this word inside a transaction.
+                statement.execute(script(name).replace(" CONCURRENTLY ", " "));
             }
             if (number <= NUMBERED) {
                 record(connection, number);

@@ -25,8 +25,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class CatalogSql implements AutoCloseable {
 
-    /** The indexes of an audit log take up to a minute for a million entries, and a failed migration begins again. */
-    private static final Duration MIGRATION_LIMIT = Duration.ofHours(2);
+    /** A new index reads all databases, which can take longer than a request may. */
+    private static final Duration MIGRATION_LIMIT = Duration.ofMinutes(5);
+
+    /** One statement of it may read an audit log that is kept forever. */
+    private static final Duration BACKGROUND_LIMIT = Duration.ofHours(2);
 
     private static final int MOST_OWNERS = 10_000;
 
@@ -118,6 +121,23 @@ public final class CatalogSql implements AutoCloseable {
             connection.setNetworkTimeout(Runnable::run, Math.toIntExact(MIGRATION_LIMIT.toMillis()));
             migration.run(connection);
         }
+    }
+
+    /** Runs long work on a new connection and thread, so that no request waits. Each statement is its own transaction. */
+    public CompletionStage<Done> inBackground(Change work) {
+        CompletableFuture<Done> result = new CompletableFuture<>();
+        Thread.ofVirtual().name("catalog-background").start(() -> {
+            try (Connection connection = connections
+                    .unwrap(PatientDataSource.class)
+                    .getConnection(connections.getUsername(), connections.getPassword())) {
+                connection.setNetworkTimeout(Runnable::run, Math.toIntExact(BACKGROUND_LIMIT.toMillis()));
+                work.run(connection);
+                result.complete(Done.getInstance());
+            } catch (SQLException | RuntimeException e) {
+                result.completeExceptionally(e);
+            }
+        });
+        return result;
     }
 
     /**

@@ -165,6 +165,7 @@ public final class ControlRole {
                 list -> node.repeat(REVOCATIONS_INTERVAL, () -> list.copyTo(catalog.platformKeys()::addRevoked)));
         health.watch(catalog.ping(), catalog.operations(), catalog.databases(), databases);
         watchGrants(catalog.grants());
+        catalog.buildMissingIndexes();
         ControlApi services = new ControlApi(
                 catalog,
                 databases,

@@ -9,6 +9,7 @@ import io.spg99.compute.log.LogLine;
 import io.spg99.compute.slot.SlotReport;
 import io.spg99.compute.spec.GenerationSpec;
 import io.spg99.compute.sql.LoginScope;
+import io.spg99.compute.statement.InterruptedSession;
 import io.spg99.compute.statement.RunningStatement;
 import io.spg99.compute.statement.StatementFigures;
 import io.spg99.postgres.wal.Lsn;
@@ -196,12 +197,19 @@ public sealed interface GenerationEvent extends ComputeMessage {
      *
      * @param total also counts those that are not listed; a node of release 0.6.0 sends 0
      * @param cancelled for each statement that was to be cancelled, whether it was still running
+     * @param interrupted the sessions of those that were; a node of release 0.6.0 sends none
      */
-    record Running(int generation, List<RunningStatement> statements, int total, Map<String, Boolean> cancelled)
+    record Running(
+            int generation,
+            List<RunningStatement> statements,
+            int total,
+            Map<String, Boolean> cancelled,
+            Map<String, InterruptedSession> interrupted)
             implements GenerationEvent {
         public Running {
             statements = List.copyOf(statements);
             cancelled = Map.copyOf(cancelled);
+            interrupted = Map.copyOf(Objects.requireNonNullElse(interrupted, Map.of()));
         }
     }
 

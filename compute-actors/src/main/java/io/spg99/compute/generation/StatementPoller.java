@@ -5,11 +5,14 @@ import io.spg99.compute.server.ComputeNode;
 import io.spg99.compute.spec.GenerationSpec;
 import io.spg99.compute.sql.AgentQueries;
 import io.spg99.compute.sql.KeptSession;
+import io.spg99.compute.statement.InterruptedSession;
 import io.spg99.compute.statement.StatementFigures;
 import io.spg99.compute.statement.StatementWatch;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 
 /** Polls a server for the tenant's running and executed statements, and cancels statements on request. */
@@ -86,12 +89,19 @@ final class StatementPoller {
 
     void onPolled(AgentQueries.Statements polled) {
         report(polled.executed());
+        Map<String, Boolean> cancelled = new HashMap<>();
+        Map<String, InterruptedSession> interrupted = new HashMap<>();
+        polled.outcomes().forEach((order, session) -> {
+            cancelled.put(order, session.isPresent());
+            session.ifPresent(hit -> interrupted.put(order, hit));
+        });
         context.owner()
                 .tell(new GenerationEvent.Running(
                         spec.generation(),
                         polled.running().first(),
                         polled.running().total(),
-                        polled.cancelled()));
+                        cancelled,
+                        interrupted));
         if (pollRequested) {
             poll(List.of());
         }

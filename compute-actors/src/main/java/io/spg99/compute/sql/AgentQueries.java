@@ -4,6 +4,7 @@ import io.spg99.compute.job.CronExtension;
 import io.spg99.compute.role.ServerRoles;
 import io.spg99.compute.slot.SlotSetup;
 import io.spg99.compute.spec.GenerationSpec;
+import io.spg99.compute.statement.InterruptedSession;
 import io.spg99.compute.statement.StatementFigures;
 import io.spg99.compute.statement.StatementInterrupts;
 import io.spg99.compute.statement.StatementWatch;
@@ -43,10 +44,12 @@ public record AgentQueries(Function<GenerationSpec, Path> pgdata, boolean counts
      * The result of one poll of the tenant's statements.
      *
      * @param executed  statistics since the previous poll
-     * @param cancelled for each id that was to be cancelled, whether it was
+     * @param outcomes  for each order, the session that it has hit
      */
     public record Statements(
-            List<StatementFigures> executed, StatementWatch.Running running, Map<String, Boolean> cancelled) {}
+            List<StatementFigures> executed,
+            StatementWatch.Running running,
+            Map<String, Optional<InterruptedSession>> outcomes) {}
 
     /**
      * @param subscribed whether a subscription is enabled
@@ -141,12 +144,12 @@ public record AgentQueries(Function<GenerationSpec, Path> pgdata, boolean counts
     public Statements pollStatements(StatementWatch watch, KeptSession agent, List<String> cancel)
             throws IOException, SQLException {
         return agent.call(STATEMENTS_TIMEOUT, connection -> {
-            Map<String, Boolean> cancelled = new HashMap<>();
-            for (String id : cancel) {
-                cancelled.put(id, StatementInterrupts.run(connection, id));
+            Map<String, Optional<InterruptedSession>> outcomes = new HashMap<>();
+            for (String order : cancel) {
+                outcomes.put(order, StatementInterrupts.run(connection, order));
             }
             StatementWatch.Running running = watch.running(connection);
-            return new Statements(countsStatements ? watch.executed(connection) : List.of(), running, cancelled);
+            return new Statements(countsStatements ? watch.executed(connection) : List.of(), running, outcomes);
         });
     }
 

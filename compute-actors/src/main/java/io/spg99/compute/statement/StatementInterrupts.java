@@ -1,5 +1,6 @@
 package io.spg99.compute.statement;
 
+import io.spg99.compute.log.ShownText;
 import io.spg99.storage.agent.AgentStatements;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -58,11 +59,11 @@ public final class StatementInterrupts {
         return END + id;
     }
 
-    /** Returns false if the statement or the transaction has finished. Blocks. */
-    public static boolean run(Connection agent, String order) throws SQLException {
+    /** Returns empty if the statement or the transaction has finished. Blocks. */
+    public static Optional<InterruptedSession> run(Connection agent, String order) throws SQLException {
         Matcher parts = ORDER.matcher(order);
         if (!parts.matches()) {
-            return false;
+            return Optional.empty();
         }
         int process = Integer.parseInt(parts.group("process"));
         long moment = Long.parseLong(parts.group("moment"));
@@ -72,19 +73,23 @@ public final class StatementInterrupts {
             meant += " OR state <> 'idle' AND %d BETWEEN %s AND %s"
                     .formatted(moment, BEGUN, micros("clock_timestamp()"));
         }
-        List<String> state = AgentStatements.column(
-                agent,
-                "SELECT state FROM pg_stat_activity WHERE pid = %d AND %s AND (%s)"
-                        .formatted(process, StatementWatch.OF_TENANT, meant));
-        if (state.isEmpty()) {
-            return false;
-        }
         // An idle session has no statement to cancel. Only its end releases its locks.
-        boolean ends = toEnd || !"active".equals(state.getFirst());
+        List<InterruptedSession> found = AgentStatements.rows(
+                agent,
+                "SELECT coalesce(usename, ''), application_name, state FROM pg_stat_activity WHERE pid = %d AND %s AND (%s)"
+                        .formatted(process, StatementWatch.OF_TENANT, meant),
+                row -> new InterruptedSession(
+                        ShownText.harmless(row.getString(1)),
+                        ShownText.harmless(row.getString(2)),
+                        toEnd || !"active".equals(row.getString(3))));
+        if (found.isEmpty()) {
+            return Optional.empty();
+        }
+        boolean ends = found.getFirst().ended();
         AgentStatements.execute(
                 agent,
                 "SELECT set_config('spg99.interrupt', '%d %d %d', true)".formatted(process, moment, ends ? 1 : 0));
-        return !ends || awaitEnd(agent, process, moment);
+        return !ends || awaitEnd(agent, process, moment) ? Optional.of(found.getFirst()) : Optional.empty();
     }
 
     /** Returns false if the transaction has finished before the order came, so that the backend has ignored it. */

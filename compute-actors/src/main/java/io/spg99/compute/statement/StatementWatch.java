@@ -48,7 +48,7 @@ public final class StatementWatch {
                 SELECT *, CASE WHEN wait_event_type = 'Lock'
                     THEN ARRAY(SELECT DISTINCT unnest(pg_blocking_pids(pid)) ORDER BY 1) ELSE '{}' END AS blocked_by
                 FROM pg_stat_activity WHERE %s AND datname = ?)
-            SELECT %s, pid, usename, application_name, state, coalesce(query_start, backend_start), xact_start,
+            SELECT %s, pid, coalesce(usename, ''), application_name, state, coalesce(query_start, backend_start), xact_start,
                 wait_event_type || ': ' || wait_event, query, blocked_by
             FROM session WHERE state <> 'idle' OR pid IN (SELECT unnest(blocked_by) FROM session)
             ORDER BY xact_start NULLS LAST""".formatted(OF_TENANT, StatementInterrupts.ID);

@@ -17,6 +17,7 @@ import io.spg99.compute.spec.GenerationSpec;
 import io.spg99.compute.spec.Recovery;
 import io.spg99.compute.spec.ServerProfile;
 import io.spg99.compute.sql.LoginScope;
+import io.spg99.compute.statement.InterruptedSession;
 import io.spg99.compute.statement.RunningStatement;
 import io.spg99.compute.statement.StatementFigures;
 import io.spg99.postgres.wal.Lsn;
@@ -259,7 +260,8 @@ public class GenerationMessagesTest {
                                 2,
                                 Optional.of(11))),
                         60,
-                        Map.of("12.34", true)),
+                        Map.of("12.34", true),
+                        Map.of("12.34", new InterruptedSession("tnt_1", "psql", true))),
                 new GenerationEvent.Ended(
                         4,
                         false,

@@ -9,9 +9,11 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.compute.log.LogLine;
+import io.spg99.compute.statement.InterruptedSession;
 import io.spg99.compute.statement.RunningStatement;
 import io.spg99.compute.statement.StatementFigures;
 import io.spg99.compute.statement.StatementInterrupts;
+import io.spg99.compute.statement.StatementWatch;
 import io.spg99.postgres.PostgresMajor;
 import io.spg99.storage.agent.AgentSession;
 import io.spg99.storage.safekeeper.WriterAddress;
@@ -245,7 +247,9 @@ class LookInsideTest {
             RunningStatement idle = look(generation).statements().getFirst();
             assertEquals("idle in transaction", idle.state());
             generation.actor.tell(new GenerationCommand.LookAtStatements(List.of(idle.id())));
-            assertEquals(Map.of(idle.id(), true), look(generation).cancelled());
+            assertEquals(
+                    Map.of(idle.id(), new InterruptedSession(idle.user(), idle.application(), true)),
+                    look(generation).interrupted());
             assertThrows(SQLException.class, () -> run(client, "SELECT 1"));
         }
         assertTrue(generation.stop().orderly());
@@ -297,16 +301,41 @@ class LookInsideTest {
             // The agent has found the first transaction, and its signal arrives only now.
             String late = "SELECT set_config('spg99.interrupt', '%s 1', true)".formatted(first.replace('.', ' '));
             run(agent, late);
-            assertFalse(StatementInterrupts.run(agent, StatementInterrupts.toEnd(first)));
+            assertEquals(Optional.empty(), StatementInterrupts.run(agent, StatementInterrupts.toEnd(first)));
             run(client, "SELECT pg_sleep(0.05)");
 
-            assertFalse(StatementInterrupts.run(agent, second));
-            assertTrue(StatementInterrupts.run(agent, StatementInterrupts.toEnd(second)));
+            assertEquals(Optional.empty(), StatementInterrupts.run(agent, second));
+            assertTrue(StatementInterrupts.run(agent, StatementInterrupts.toEnd(second))
+                    .isPresent());
             assertThrows(SQLException.class, () -> run(client, "SELECT 1"));
             try (Connection other = database.connect(writer)) {
                 assertEquals(
                         "42501",
                         assertThrows(SQLException.class, () -> run(other, late)).getSQLState());
+            }
+        }
+        assertTrue(generation.stop().orderly());
+    }
+
+    @Test
+    void givenASessionWhoseRoleWasDropped_thenItIsListedAndCanBeEnded() throws Exception {
+        TestDatabase.Run generation = database.start(2);
+        WriterAddress writer = generation.configured().writer();
+        try (Connection owner = database.connect(writer);
+                Connection agent = AgentSession.open(writer.socket().orElseThrow(), AgentSession.WORK_LIMIT)) {
+            run(owner, "CREATE ROLE leaver LOGIN");
+            try (Connection leaver = database.connectAs(writer, "leaver")) {
+                leaver.setAutoCommit(false);
+                run(leaver, "SELECT 1");
+                run(owner, "DROP ROLE leaver");
+
+                RunningStatement left = new StatementWatch(ask(owner, "SELECT current_database()"))
+                        .running(agent)
+                        .first()
+                        .getFirst();
+                assertEquals(
+                        Optional.of(new InterruptedSession("", left.application(), true)),
+                        StatementInterrupts.run(agent, left.id()));
             }
         }
         assertTrue(generation.stop().orderly());

@@ -6,7 +6,7 @@ import io.spg99.catalog.record.AuditEntry.Field;
 import io.spg99.catalog.record.LogRows;
 import io.spg99.compute.log.LogLine;
 import io.spg99.compute.log.ShownText;
-import io.spg99.compute.statement.RunningStatement;
+import io.spg99.compute.statement.InterruptedSession;
 import io.spg99.control.http.ApiRequest;
 import io.spg99.gateway.client.ConnectedClient;
 import java.util.List;
@@ -20,14 +20,14 @@ import java.util.stream.Stream;
  */
 public record EndedSessions(LogRows logs) {
 
-    /** @param statement empty if its session was not listed */
-    public void ofStatement(ApiRequest request, String databaseId, int process, Optional<RunningStatement> statement) {
+    /** @param session empty if a node of release 0.6.0 has passed the answer on */
+    public void ofStatement(ApiRequest request, String databaseId, int process, Optional<InterruptedSession> session) {
         record(
                 request,
                 databaseId,
                 new Field("process", Optional.of(Integer.toString(process))),
-                new Field("role", statement.map(RunningStatement::user)),
-                new Field("application", statement.map(RunningStatement::application)));
+                new Field("role", session.map(InterruptedSession::user)),
+                new Field("application", session.map(InterruptedSession::application)));
     }
 
     /** @param client empty if its Gateway has not described it */

@@ -5,6 +5,7 @@ import io.spg99.catalog.access.Permission;
 import io.spg99.catalog.access.TextVisibility;
 import io.spg99.catalog.record.StatementRows;
 import io.spg99.catalog.sql.RowPage;
+import io.spg99.compute.statement.InterruptedSession;
 import io.spg99.compute.statement.RunningStatement;
 import io.spg99.compute.statement.StatementFigures;
 import io.spg99.compute.statement.StatementInterrupts;
@@ -149,33 +150,20 @@ public record QueryRoutes(PathTargets targets, StatementRows statements, Databas
         return Math.round(millis * 1000) / 1000.0;
     }
 
-    /** The first look finds out whose session it is, which nothing shows after its end. */
     private CompletionStage<HttpResponse> interrupt(ApiRequest request, boolean toEnd) {
         String id = request.path("query");
         return targets.database(request).thenCompose(database -> {
             int process = StatementInterrupts.processOf(id).orElseThrow(() -> finished(toEnd));
             Optional<String> order = Optional.of(toEnd ? StatementInterrupts.toEnd(id) : id);
-            return databases
-                    .look(database.id(), Optional.empty())
-                    .thenApply(seen -> seen.running().stream()
-                            .filter(statement -> statement.process() == process)
-                            .findAny())
-                    // An overloaded server may fail to list its statements, and then needs the order most.
-                    .exceptionally(_ -> Optional.empty())
-                    .thenCompose(statement -> databases
-                            .look(database.id(), order)
-                            .thenApply(seen -> {
-                                if (!seen.cancelled()) {
-                                    throw whyNot(seen, id, toEnd);
-                                }
-                                if (toEnd
-                                        || statement
-                                                .filter(idle -> !idle.state().equals("active"))
-                                                .isPresent()) {
-                                    ended.ofStatement(request, database.id(), process, statement);
-                                }
-                                return Responses.json(StatusCodes.ACCEPTED, Map.of("id", id));
-                            }));
+            return databases.look(database.id(), order).thenApply(seen -> {
+                if (!seen.cancelled()) {
+                    throw whyNot(seen, id, toEnd);
+                }
+                if (seen.interrupted().map(InterruptedSession::ended).orElse(toEnd)) {
+                    ended.ofStatement(request, database.id(), process, seen.interrupted());
+                }
+                return Responses.json(StatusCodes.ACCEPTED, Map.of("id", id));
+            });
         });
     }
 

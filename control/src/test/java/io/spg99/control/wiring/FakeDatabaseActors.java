@@ -45,7 +45,7 @@ public final class FakeDatabaseActors implements Databases, Histories {
     /** One of this name has connections. */
     public static final String BUSY = "busy";
 
-    /** One of this name is too slow to list its statements, but can cancel one. */
+    /** One of this name never lists its statements, but can cancel one. */
     public static final String OVERLOADED = "overloaded";
 
     /** The seal of a branch with this name is refused. */
@@ -257,11 +257,15 @@ public final class FakeDatabaseActors implements Databases, Histories {
                 .map(database -> database.spec().name())
                 .orElse("");
         if (name.equals(OVERLOADED) && cancel.isEmpty()) {
-            return CompletableFuture.failedStage(new TimeoutException());
+            return new CompletableFuture<>();
         }
         boolean busy = name.equals(BUSY) || name.equals(OVERLOADED);
         return CompletableFuture.completedStage(new StatementsSeen(
-                busy, busy ? List.of(STATEMENT) : List.of(), 0, busy && cancel.equals(Optional.of(STATEMENT.id()))));
+                busy,
+                busy ? List.of(STATEMENT) : List.of(),
+                0,
+                busy && cancel.equals(Optional.of(STATEMENT.id())),
+                Optional.empty()));
     }
 
     @Override

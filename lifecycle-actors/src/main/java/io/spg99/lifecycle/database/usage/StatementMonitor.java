@@ -81,7 +81,8 @@ public final class StatementMonitor {
                 true,
                 running.statements(),
                 running.total(),
-                look.cancel().map(running.cancelled()::get).orElse(false));
+                look.cancel().map(running.cancelled()::get).orElse(false),
+                look.cancel().map(running.interrupted()::get));
     }
 
     public void onWriterEnded() {

@@ -3,6 +3,7 @@
 import { html, nothing } from 'lit-html';
 import { get, pathOf } from '../api/api.js';
 import { access, certificateNote, plainUrl } from './connect.js';
+import { unlessLeft } from '../ui/confirming.js';
 import { count } from '../ui/format.js';
 import { mayWrite } from '../api/rights.js';
 import { newPassword, PASSWORD, verifierOf } from './scram.js';
@@ -72,13 +73,10 @@ function sharingView(word, { shared, other_databases: names, other_database_coun
 }
 
 export class RolesPage {
-  /**
-   * @param {string} tenant
-   * @param {string} name
-   */
-  constructor(tenant, name) {
-    this.path = pathOf({ tenant, name });
-    this.name = name;
+  /** @param {import('../api/types.js').Host} host */
+  constructor(host) {
+    this.path = pathOf(host);
+    this.name = host.name;
     this.list = new PagedList((page) => this.read(page), { onlyAfter: /\/sql$/ });
   }
 
@@ -111,7 +109,7 @@ export class RolesPage {
   }
 
   async askToCreate() {
-    const sharing = await this.sharingOf();
+    const sharing = await unlessLeft(this.sharingOf());
     const offered = newPassword();
     ask({
       title: t('role_create'),
@@ -132,7 +130,7 @@ export class RolesPage {
 
   /** @param {string} name of a role */
   async askForPassword(name) {
-    const sharing = await this.sharingOf(name);
+    const sharing = await unlessLeft(this.sharingOf(name));
     const offered = newPassword();
     ask({
       title: t('rotate_question', { name }),
@@ -148,7 +146,7 @@ export class RolesPage {
 
   /** @param {Role} role */
   async askToSwitchLogin({ name, canLogin }) {
-    const sharing = await this.sharingOf(name);
+    const sharing = await unlessLeft(this.sharingOf(name));
     const word = canLogin ? 'role_lock' : 'role_unlock';
     ask({
       title: t(`${word}_title`, { name }),
@@ -164,7 +162,7 @@ export class RolesPage {
 
   /** The role's objects pass to the tenant's user, so no data is dropped. @param {string} name of a role */
   async askToDrop(name) {
-    const [sharing, [[{ objects, policies }]]] = await Promise.all([this.sharingOf(name), readCatalog(this.path, [{ query: HOLDINGS, params: [name] }])]);
+    const [sharing, [[{ objects, policies }]]] = await unlessLeft(Promise.all([this.sharingOf(name), readCatalog(this.path, [{ query: HOLDINGS, params: [name] }])]));
     const role = quoted(name);
     // Only a role with the rights of the other one may take over its objects.
     const statements = [`GRANT ${role} TO CURRENT_USER WITH INHERIT TRUE`, `REASSIGN OWNED BY ${role} TO CURRENT_USER`, `DROP OWNED BY ${role}`, `DROP ROLE ${role}`];

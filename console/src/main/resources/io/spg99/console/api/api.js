@@ -158,12 +158,9 @@ export async function runSql(path, body, signal) {
   }
 }
 
-/**
- * @param {{tenant: string, name: string}} database
- * @returns {string}
- */
-export function pathOf({ tenant, name }) {
-  return `/v2/tenants/${encodeURIComponent(tenant)}/dbs/${encodeURIComponent(name)}`;
+/** Prefers the ID, because another database can take the name. @param {{tenant: string, name?: string, id?: string}} database */
+export function pathOf({ tenant, name = '', id = name }) {
+  return `/v2/tenants/${encodeURIComponent(tenant)}/dbs/${encodeURIComponent(id)}`;
 }
 
 /**

@@ -155,9 +155,9 @@ async function logInByAddress() {
   return import('../access/sign-in.js').then(({ returnFromProvider, signInProblem }) => returnFromProvider(answer, begin).then(() => '', signInProblem), why);
 }
 
-/** Only a refusal shows that a key is not valid. A platform that is away says nothing about it. @param {unknown} error */
+/** A platform that is away or busy says nothing about the key. @param {unknown} error */
 function ignoreRefusal(error) {
-  if (!(error instanceof ApiError && error.status >= 400 && error.status < 500)) {
+  if (!(error instanceof ApiError && [401, 403].includes(error.status))) {
     throw error;
   }
 }

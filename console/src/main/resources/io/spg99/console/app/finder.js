@@ -2,8 +2,9 @@
 
 import { html, render } from 'lit-html';
 import { addressOf, get } from '../api/api.js';
+import { Loader } from '../api/loader.js';
 import { maySee } from '../api/rights.js';
-import { byKey, shownState, stateView, why } from '../ui/ui.js';
+import { byKey, shownState, stateView, valueOf, why } from '../ui/ui.js';
 import { t } from '../ui/words.js';
 
 /** @typedef {import('../api/types.js').Database} Database */
@@ -19,67 +20,59 @@ export function openFinder() {
   const dialog = document.createElement('dialog');
   dialog.className = 'finder';
   dialog.setAttribute('aria-label', t('go_to'));
-  /** @type {Place[]} */
-  let places = pages('');
-  let chosen = 0;
   let typed = '';
-  /** The text that the list is for. It lags behind the typed one. @type {string | undefined} */
-  let listed;
-  /** Whether the arrow keys have chosen an entry since the last input. */
-  let isPicked = false;
-  let problem = '';
-  /** @type {ReturnType<typeof setTimeout> | undefined} */
-  let waiting;
+  /** The address of the entry that the arrow keys have chosen since the last input. */
+  let picked = '';
+  /** Its text lags behind the typed one. @type {Loader<{text: string, items: Database[]}>} */
+  const found = new Loader(
+    async () => ({ text: typed, ...(await get(`/v2/dbs?sort=tenant&limit=${FETCHED}&search=${encodeURIComponent(typed.trim())}`)) }),
+    { concerns: () => false },
+  );
 
-  /** @returns {Promise<boolean>} whether the list now belongs to the text, and the user still wants it */
-  const search = async () => {
-    clearTimeout(waiting);
-    const text = typed;
-    const found = await get(`/v2/dbs?sort=tenant&limit=${FETCHED}&search=${encodeURIComponent(text.trim())}`).catch((error) => ({ items: [], error }));
-    if (text !== typed || !dialog.open) {
-      return false;
-    }
-    const picked = isPicked ? places[chosen].href : '';
-    places = matches(found.items, text.trim().toLowerCase().replace(/\s*\/\s*/, '/'));
-    chosen = Math.max(0, places.findIndex(({ href }) => href === picked));
-    isPicked = places[chosen]?.href === picked;
-    problem = found.error ? why(found.error) : '';
-    listed = text;
-    draw();
-    return !problem;
+  const listed = () => {
+    const { text = typed, items = [] } = found.value ?? {};
+    const places = matches(items, text.trim().toLowerCase().replace(/\s*\/\s*/, '/'));
+    return { places, chosen: Math.max(0, places.findIndex(({ href }) => href === picked)) };
   };
 
   /** @param {InputEvent} event */
   const onInput = (event) => {
-    clearTimeout(waiting);
-    typed = /** @type {HTMLInputElement} */ (event.target).value;
-    isPicked = false;
-    waiting = setTimeout(search, WAIT_MS);
+    typed = valueOf(event);
+    picked = '';
+    found.load(WAIT_MS);
   };
 
   /** @param {KeyboardEvent} event */
   const onKey = async (event) => {
     const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
+    const { places, chosen } = listed();
     if (step && places.length > 0) {
       event.preventDefault();
-      chosen = (chosen + step + places.length) % places.length;
-      isPicked = true;
+      picked = places[(chosen + step + places.length) % places.length].href;
       draw();
     } else if (event.key === 'Enter' && !event.isComposing) {
       event.preventDefault();
-      if ((isPicked || listed === typed || (await search())) && places[chosen]) {
-        go(places[chosen]);
+      const text = typed;
+      const isCurrent = () => text === typed && found.value?.text === text;
+      // After a failure, the list still has the pages.
+      if (picked || found.problem || isCurrent() || (await found.load().then(isCurrent))) {
+        const now = listed();
+        go(now.places[now.chosen]);
       }
     }
   };
 
-  /** @param {Place} place */
+  /** @param {Place | undefined} place */
   const go = (place) => {
-    dialog.close();
-    location.hash = place.href;
+    if (place && dialog.open) {
+      dialog.close();
+      location.hash = place.href;
+    }
   };
 
-  const draw = () =>
+  const draw = () => {
+    const { places, chosen } = listed();
+    const problem = found.problem ? why(found.problem) : '';
     render(
       html`<input
           type="search"
@@ -107,12 +100,17 @@ export function openFinder() {
         ${problem || places.length === 0 ? html`<p class="hint" role="status">${problem || t('no_match')}</p>` : ''}`,
       dialog,
     );
+  };
 
-  dialog.addEventListener('close', () => dialog.remove());
+  dialog.addEventListener('close', () => {
+    found.close();
+    dialog.remove();
+  });
   document.body.append(dialog);
   draw();
   dialog.showModal();
-  search();
+  found.redraw = draw;
+  found.open();
 }
 
 /**

@@ -26,10 +26,10 @@ export const PARTS = {
   clients: (host) => new LaterPage(async () => new (await import('../monitoring/clients.js')).ClientsPage(host)),
   logs: ({ tenant, name }) => later('monitoring/monitoring.css', import('../monitoring/logs.js'), ({ LogsPage }) => new LogsPage(tenant, name)),
   jobs: (host) => withSql(mayReadAll(), import('../jobs/jobs.js'), ({ JobsPage }) => new JobsPage(host)),
-  roles: ({ tenant, name }) => withSql(mayReadAll(), import('../access/roles.js'), ({ RolesPage }) => new RolesPage(tenant, name)),
+  roles: (host) => withSql(mayReadAll(), import('../access/roles.js'), ({ RolesPage }) => new RolesPage(host)),
   settings: (host, query) => later('settings/settings.css', import('../settings/settings-tab.js'), ({ SettingsPage }) => new SettingsPage(host, query)),
   replication: (host) => later('settings/settings.css', import('../settings/replication.js'), ({ ReplicationPage }) => new ReplicationPage(host)),
-  extensions: ({ tenant, name }) => withSql(mayRunSql(), import('../settings/extensions.js'), ({ ExtensionsPage }) => new ExtensionsPage(tenant, name)),
+  extensions: (host) => withSql(mayRunSql(), import('../settings/extensions.js'), ({ ExtensionsPage }) => new ExtensionsPage(host)),
 };
 
 /** The tabs with their pages. A tab opens its first page. @type {Record<string, string[]>} */

@@ -1,7 +1,7 @@
 // Runs the statements of the pages that work inside a database. Each call wakes the database, so no page polls with it.
 
 import { html, nothing } from 'lit-html';
-import { post } from '../api/api.js';
+import { ApiError, post } from '../api/api.js';
 import { exactText } from './exact-text.js';
 import { ownStatement } from './statements.js';
 import { loadingView, Refusal } from '../ui/ui.js';
@@ -78,6 +78,11 @@ export async function transact(path, queries, { readOnly = false, signal, name }
  */
 export function readRows(path, table, queries, signal) {
   return transact(path, [exactText(table.settings), ...queries], { readOnly: true, signal });
+}
+
+/** Only a refusal of the API or of PostgreSQL shows that, and the error of a proxy does not. @param {unknown} error of a statement */
+export function hasChangedNothing(error) {
+  return error instanceof ApiError && !!(error.body.error || error.body.code) && !error.body.outcome;
 }
 
 /** @param {string} name of something that is to be created */

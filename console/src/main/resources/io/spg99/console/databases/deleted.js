@@ -14,11 +14,6 @@ import './words-deleting.js';
 
 /** @typedef {import('../api/types.js').Database} Database */
 
-/** Several deleted databases can have one name, so requests name the ID. @param {Database} database */
-function pathById({ tenant, id }) {
-  return pathOf({ tenant, name: id });
-}
-
 /** @param {string} label @param {string} name @param {string} value */
 function nameField(label, name, value) {
   return html`<label>${label}<input name=${name} value=${value} required pattern=${NAME} autocomplete="off" spellcheck="false" /></label>`;
@@ -35,7 +30,7 @@ async function askToUndelete(database) {
     view: () => html`<p>${t('undelete_hint')}</p>
       ${nameField(t('name'), 'name', database.name)} ${hasTenant ? nothing : nameField(t('undelete_tenant'), 'tenant', database.tenant)}`,
     work: async (form) => {
-      const back = await post(`${pathById(database)}/undelete`, Object.fromEntries(form));
+      const back = await post(`${pathOf(database)}/undelete`, Object.fromEntries(form));
       say(t('undeleted', back));
       location.hash = addressOf(back);
     },
@@ -100,7 +95,7 @@ export class DeletedPage {
       action: t('purge'),
       more: erasureLink(database),
       work: async () => {
-        await remove(`${pathById(database)}?purge=true`);
+        await remove(`${pathOf(database)}?purge=true`);
         say(t('purging', database));
       },
     });

@@ -76,8 +76,7 @@ export async function askToDelete(database, then) {
     work: async () => {
       // The API refuses a subscriber without force, because its slot would fill the source's disk. The hint covers an import.
       const force = Boolean(database.import) || !database.subscriptions?.length;
-      // With the ID, the request cannot reach another database that has taken the name since the page was shown.
-      say(keptText(await remove(`${pathOf({ ...database, name: database.id })}?force=${force}`)));
+      say(keptText(await remove(`${pathOf(database)}?force=${force}`)));
       then?.();
     },
   });

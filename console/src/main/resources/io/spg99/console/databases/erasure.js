@@ -42,7 +42,7 @@ export class ErasurePage {
 
   /** Another database can take the name, so the later requests and a bookmark have the ID. @param {Erasure} erasure */
   useId(erasure) {
-    this.path = `${pathOf({ tenant: erasure.tenant, name: erasure.id })}/erasure`;
+    this.path = `${pathOf(erasure)}/erasure`;
     if (location.hash.startsWith('#/erasure/')) {
       history.replaceState(null, '', erasureAddress(erasure));
     }

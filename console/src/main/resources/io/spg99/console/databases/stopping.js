@@ -13,13 +13,10 @@ import { t } from '../ui/words.js';
 /** A stop ends nothing of these causes. */
 const HARMLESS = ['idle_timeout', 'recent_statement'];
 
-/** With the ID, a request cannot reach another database that has taken the name. @param {Database} database */
-const pathById = (database) => pathOf({ ...database, name: database.id });
-
 /** Asks the Gateways, because the page's own figures are seconds old. @param {Database} database @returns {Promise<Use>} */
 async function useOf(database) {
   try {
-    const [now, clients] = await Promise.all([get(pathById(database)), get(`${pathById(database)}/clients?limit=1`)]);
+    const [now, clients] = await Promise.all([get(pathOf(database)), get(`${pathOf(database)}/clients?limit=1`)]);
     /** @type {Use['causes']} */
     const causes = now.awake_because ?? [];
     return { connections: clients.total, causes: causes.filter(({ reason }) => !HARMLESS.includes(reason)), isUnknown: clients.missing_gateways > 0 };
@@ -37,7 +34,7 @@ function useView({ connections, causes, isUnknown }) {
 /** @param {Database} database */
 export async function stopOrAsk(database) {
   const work = async () => {
-    await post(`${pathById(database)}/stop`);
+    await post(`${pathOf(database)}/stop`);
     say(t('falling_asleep', database));
   };
   const use = await useOf(database);
@@ -58,7 +55,7 @@ export async function askToRestart(database) {
     dangerous: true,
     view: () => html`<p>${t('restart_hint')} ${t('restart_sessions')}</p> ${use ? useView(use) : nothing}`,
     work: async () => {
-      await post(`${pathById(database)}/restart`);
+      await post(`${pathOf(database)}/restart`);
       say(t('restarted', database));
     },
   });

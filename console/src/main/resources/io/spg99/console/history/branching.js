@@ -99,7 +99,7 @@ export function askToBranch(parent, moment = NOW) {
 
 /** Removes a branch that became ready before its cancellation arrived. @param {Branch} branch */
 async function takeBack(branch) {
-  await remove(`${pathOf({ ...branch, name: branch.id })}?purge=true`).catch(() => {
+  await remove(`${pathOf(branch)}?purge=true`).catch(() => {
     throw new Refusal(t('op_too_late', branch));
   });
 }
@@ -156,7 +156,7 @@ export async function keepPreview(preview) {
 
 /** @param {Database} preview */
 export function deletePreview(preview) {
-  return remove(`${pathOf({ ...preview, name: preview.id })}?force=true`);
+  return remove(`${pathOf(preview)}?force=true`);
 }
 
 /** @param {Database} preview @param {string} next the address to go to afterwards */

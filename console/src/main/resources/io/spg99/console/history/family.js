@@ -10,7 +10,7 @@ import { descend } from '../api/lineage.js';
 export async function findParent({ tenant, parent_id }) {
   const found =
     parent_id &&
-    (await get(pathOf({ tenant, name: parent_id })).catch((error) => {
+    (await get(pathOf({ tenant, id: parent_id })).catch((error) => {
       if (!(error instanceof ApiError && error.status === 404)) {
         throw error;
       }

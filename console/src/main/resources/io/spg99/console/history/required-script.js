@@ -3,6 +3,7 @@
 import { html, nothing } from 'lit-html';
 import { get, pathOf, put, remove } from '../api/api.js';
 import { isOwner, may } from '../api/rights.js';
+import { unlessLeft } from '../ui/confirming.js';
 import { ask, attempt, say } from '../ui/ui.js';
 import { t } from '../ui/words.js';
 
@@ -25,7 +26,7 @@ function outdatedText({ outdated_branches: names }) {
 async function edit(database) {
   const path = `${pathOf(database)}/required-script`;
   /** @type {RequiredScript} */
-  const before = await get(path);
+  const before = await unlessLeft(get(path));
   ask({
     title: t('required_script'),
     action: t('save'),

@@ -120,7 +120,7 @@ function showOutcome(done, database, losses) {
   const jobsOn = {
     action: t('op_jobs_on'),
     work: async () => {
-      await patch(pathOf({ ...database, name: database.id }), { jobs: true }, '*');
+      await patch(pathOf(database), { jobs: true }, '*');
       say(t('op_jobs_are_on'));
     },
   };
@@ -143,9 +143,6 @@ function showOutcome(done, database, losses) {
 async function restore(database, kind, body, onAccepted) {
   /** @type {Database} */
   const before = await get(pathOf(database));
-  if (before.id !== database.id) {
-    throw new Refusal(t('gone'));
-  }
   /** @param {unknown} error @returns {never} */
   const explain = (error) => {
     const isRefused = error instanceof ApiError && error.status >= 400 && error.status < 500;

@@ -3,6 +3,7 @@
 import { html, nothing } from 'lit-html';
 import { administer } from '../data/session.js';
 import { ownStatement } from '../data/statements.js';
+import { unlessLeft } from '../ui/confirming.js';
 import { ask, Refusal, say } from '../ui/ui.js';
 import { t } from '../ui/words.js';
 
@@ -46,7 +47,9 @@ function fieldsView(zone, schedule, command, rights) {
 export async function askToEdit(path, job, zone) {
   const id = String(job.id);
   // The list may be old, or have only the beginning of a long command.
-  const [row] = await administer(path, [statement(BECOME_OWNER), statement('SELECT schedule, command FROM cron.job WHERE jobid = $1::bigint', [id])]);
+  const [row] = await unlessLeft(
+    administer(path, [statement(BECOME_OWNER), statement('SELECT schedule, command FROM cron.job WHERE jobid = $1::bigint', [id])]),
+  );
   if (!row) {
     throw new Refusal(t('job_deleted', job));
   }

@@ -19,12 +19,9 @@ const EXTENSIONS = `SELECT e.name, coalesce(e.installed_version, e.default_versi
   ORDER BY 3 DESC, 1`;
 
 export class ExtensionsPage {
-  /**
-   * @param {string} tenant
-   * @param {string} name
-   */
-  constructor(tenant, name) {
-    this.path = pathOf({ tenant, name });
+  /** @param {import('../api/types.js').Host} host */
+  constructor(host) {
+    this.path = pathOf(host);
     /** @type {Loader<Extension[]>} */
     this.extensions = new Loader(async () => (await readCatalog(this.path, [{ query: EXTENSIONS }]))[0], { onlyAfter: /\/sql$/ });
     this.searched = '';

@@ -30,8 +30,7 @@ export class SettingsForm {
   /** @param {import('../api/types.js').Host} host */
   constructor(host) {
     this.host = host;
-    /** With the ID, a change cannot reach another database that has taken the name. */
-    this.path = pathOf({ tenant: host.tenant, name: host.id });
+    this.path = pathOf(host);
     /** @type {Loader<{items: Setting[], postgres_versions?: number[]}>} */
     this.offered = new Loader(() => get('/v2/database-settings'), { concerns: () => false });
     /** The fields that differ from the database. @type {Map<string, string | boolean>} */

@@ -13,7 +13,7 @@ import './words-settings.js';
 
 /** Runs the check, and offers the upgrade only if there is no obstacle. @param {import('../api/types.js').Database} database @param {number} version */
 export function askToUpgrade(database, version) {
-  const path = `${pathOf({ ...database, name: database.id })}/upgrade`;
+  const path = `${pathOf(database)}/upgrade`;
   const names = { name: database.name, version };
   let isChecking = true;
   ask({

@@ -134,7 +134,8 @@ export class Editor {
 
   /** @param {string[][]} columns each with its table */
   setSchema(columns) {
-    this.tables = {};
+    // A table can be named "constructor".
+    this.tables = Object.create(null);
     for (const [table, column] of columns) {
       (this.tables[table] ??= []).push(column);
     }

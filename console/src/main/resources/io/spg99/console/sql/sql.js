@@ -12,7 +12,7 @@ import { hasSeveralStatements, requestPlan, wouldChange } from './plan-request.j
 import { isBackslashCommand, KNOWN_COMMANDS, runBackslashCommand } from './psql.js';
 import { resultView } from './results.js';
 import { mayWrite } from '../api/rights.js';
-import { readCatalog } from '../data/session.js';
+import { hasChangedNothing, readCatalog } from '../data/session.js';
 import { structureView } from '../data/structure.js';
 import { ask, errorKind, update, why } from '../ui/ui.js';
 import { t } from '../ui/words.js';
@@ -53,12 +53,10 @@ const keptPages = new Map();
  * @param {import('../api/types.js').Host} host
  */
 export function sqlPageOf(host) {
-  // A page sends its statements to a name, so it is of no use after a rename.
-  const key = `${host.id} ${host.name}`;
-  const page = keptPages.get(key) ?? new SqlPage(host);
+  const page = keptPages.get(host.id) ?? new SqlPage(host);
   page.host = host;
-  keptPages.delete(key);
-  keptPages.set(key, page);
+  keptPages.delete(host.id);
+  keptPages.set(host.id, page);
   if (keptPages.size > KEPT_PAGES) {
     const [oldest] = keptPages.keys();
     keptPages.delete(oldest);
@@ -69,11 +67,10 @@ export function sqlPageOf(host) {
 class SqlPage {
   /** @param {import('../api/types.js').Host} host */
   constructor(host) {
-    const { tenant, name } = host;
     this.host = host;
     /** The timeline on which the last run began. A restore gives the database another one. @type {string | undefined} */
     this.timeline = undefined;
-    this.database = pathOf({ tenant, name });
+    this.database = pathOf(host);
     this.path = `${this.database}/sql`;
     this.editor = new Editor(host.id, { run: () => this.run(), explain: () => this.explain() });
     this.queries = new KeptQueries(host.id);
@@ -217,9 +214,7 @@ class SqlPage {
       this.summary = this.isOutcomeUnknown() ? t('sql_check') : t(isDone ? 'sql_done' : 'sql_failed', { seconds });
     } catch (error) {
       this.problem = controller.signal.aborted ? undefined : error;
-      // Only the API's own refusal, which has the field "error", shows that nothing was changed.
-      const isRefused = error instanceof ApiError && error.body.error && !error.body.outcome;
-      this.summary = controller.signal.aborted ? t('sql_cancelled') : isRefused ? '' : t('sql_check');
+      this.summary = controller.signal.aborted ? t('sql_cancelled') : hasChangedNothing(error) ? '' : t('sql_check');
     }
     this.running = undefined;
     update();

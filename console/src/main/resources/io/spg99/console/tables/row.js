@@ -5,9 +5,10 @@ import { ApiError } from '../api/api.js';
 import { awaitLateCommit, newRequestName } from '../data/cancelling.js';
 import { deleteRows, insertRow, NOT_MATCHED, outcomeOf, SKIPPED, updateRow } from './changes.js';
 import { Field } from './field.js';
+import { unlessLeft } from '../ui/confirming.js';
 import { count } from '../ui/format.js';
 import { jsonTypeOf } from '../data/json.js';
-import { readRows, transact } from '../data/session.js';
+import { hasChangedNothing, readRows, transact } from '../data/session.js';
 import { oneRow } from '../data/statements.js';
 import { ask, Refusal, say, why } from '../ui/ui.js';
 import { showValue } from '../data/value-view.js';
@@ -48,7 +49,7 @@ async function make({ path, table, reload }, change, signal, success) {
       await awaitLateCommit(name, signal).finally(reload);
       throw new Refusal(t('row_too_late'));
     }
-    if (!(error instanceof ApiError) || error.status === 0) {
+    if (!(error instanceof ApiError && hasChangedNothing(error))) {
       // The commit may have come first, and then the rows show it.
       reload();
       throw new Refusal(t('sql_check'));
@@ -88,7 +89,7 @@ export function askToInsert(grid) {
 
 /** Reads a row again, because the grid has only the beginning of long values. @param {Grid} grid @param {string[]} key */
 export async function readRow({ path, table, reload }, key) {
-  const rows = await readRows(path, table, [oneRow(table, key)]);
+  const rows = await unlessLeft(readRows(path, table, [oneRow(table, key)]));
   if (rows.length !== 1) {
     reload();
     throw mismatch(rows.length);

@@ -3,6 +3,7 @@
 import { html, nothing } from 'lit-html';
 import { describeTable } from '../data/catalog.js';
 import { CsvExport } from '../csv/export.js';
+import { unlessLeft } from '../ui/confirming.js';
 import { count } from '../ui/format.js';
 import { gridView } from './grid.js';
 import { jsonTypeOf } from '../data/json.js';
@@ -221,7 +222,7 @@ export class Rows {
     if (key.length > 0) {
       return readRow(this.grid, key);
     }
-    const [found] = await readRows(this.path, this.table, page(this.table, this.selection, place, { rows: 1, length: EDITED_LENGTH }));
+    const [found] = await unlessLeft(readRows(this.path, this.table, page(this.table, this.selection, place, { rows: 1, length: EDITED_LENGTH })));
     if (!found || values.some((value, i) => (value !== null && value.length > SHOWN_LENGTH ? !found[i]?.startsWith(value) : found[i] !== value))) {
       this.reload();
       throw new Refusal(t('rows_changed'));
@@ -312,13 +313,13 @@ export class Rows {
   pagesView({ offset, rows, hasMore }) {
     return html`<footer class="pages">
         <span role="status">${this.running ? t('sql_running') : rows.length ? this.rangeText(offset, offset + rows.length, hasMore) : ''}</span>
-        ${hasMore && this.total === undefined ? html`<button class="quiet small" @click=${() => this.count()}>${t('count_rows')}</button>` : nothing}
+        ${hasMore && this.total === undefined ? html`<button class="quiet small" aria-disabled=${!!this.running} @click=${() => this.running || this.count()}>${t('count_rows')}</button>` : nothing}
         <button class="quiet small" aria-label=${t('previous')} ?disabled=${offset === 0} @click=${() => this.load(offset - PAGE_ROWS)}>‹</button>
         <button class="quiet small" aria-label=${t('next')} ?disabled=${!hasMore} @click=${() => this.load(offset + PAGE_ROWS)}>›</button>
       </footer>`;
   }
 
-  /** Counting reads the whole table, so it is done only on request. */
+  /** Counting reads the whole table, so it is done only on request. It would cancel a running query of the rows. */
   count() {
     return this.read(async (signal) => {
       const [[total]] = await readRows(this.path, this.table, [countRows(this.table, this.selection)], signal);

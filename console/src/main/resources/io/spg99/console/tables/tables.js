@@ -3,7 +3,9 @@
 import { html, nothing } from 'lit-html';
 import { keyed } from 'lit-html/directives/keyed.js';
 import { addressOf, pathOf } from '../api/api.js';
+import { Loader } from '../api/loader.js';
 import { describeTable, listTables } from '../data/catalog.js';
+import { unlessLeft } from '../ui/confirming.js';
 import { size } from '../ui/format.js';
 import { invitationView } from '../databases/moving-in.js';
 import { mayWrite } from '../api/rights.js';
@@ -11,12 +13,16 @@ import { Rows } from './rows.js';
 import { wakeView } from '../data/session.js';
 import { structureView } from '../data/structure.js';
 import { queryFor, selectionIn } from './table-address.js';
-import { attempt, byKey, emptyView, failedView, loadingView, update, valueOf } from '../ui/ui.js';
+import { attempt, byKey, emptyView, failedView, loadedView, update, valueOf } from '../ui/ui.js';
 import { t } from '../ui/words.js';
 
 /** @typedef {import('../api/types.js').Relation} Relation */
 /** @typedef {import('../api/types.js').Table} Table */
 /** @typedef {{schema: string, name: string}} Name */
+/** @typedef {Awaited<ReturnType<typeof listTables>> & {hasMore: boolean}} List */
+
+/** Each read wakes the database, so only the user repeats it. */
+const NEVER = /^$/;
 
 const SEARCH_WAIT_MS = 250;
 
@@ -37,18 +43,11 @@ export class TablesPage {
     this.id = id;
     this.tenant = tenant;
     this.name = name;
-    this.path = pathOf({ tenant, name });
+    this.path = pathOf({ tenant, id });
     this.address = `${addressOf({ tenant, name })}/tables`;
-    /** @type {Awaited<ReturnType<typeof listTables>> & {hasMore: boolean} | undefined} */
-    this.list = undefined;
     this.limit = LISTED;
-    /** Counts the requests for the list, so that a late answer to an earlier one is ignored. */
-    this.requests = 0;
-    /** @type {unknown} */
-    this.problem = undefined;
     this.searched = '';
-    /** @type {ReturnType<typeof setTimeout> | undefined} */
-    this.soon = undefined;
+    this.list = new Loader(() => this.readList(), { onlyAfter: NEVER });
     this.isRemembered = !query.has('table');
     /** Of the chosen table. */
     this.query = (this.isRemembered && lastQueries.get(id)) || query;
@@ -57,27 +56,32 @@ export class TablesPage {
     this.showsList = false;
     /** @type {Name | undefined} */
     this.chosen = table ? { schema: this.query.get('schema') ?? 'public', name: table } : undefined;
-    /** Of the chosen table, once it is described; null if there is no such table. @type {Rows | null | undefined} */
+    /** Has null if there is no such table. @type {Loader<Table | null | undefined>} */
+    this.described = new Loader(async () => this.chosen && ((await describeTable(this.path, this.chosen.schema, this.chosen.name)) ?? null), {
+      onlyAfter: NEVER,
+      loaded: (found) => found && this.openRows(found),
+    });
+    /** Of the chosen table, once it is described. @type {Rows | undefined} */
     this.rows = undefined;
-    /** @type {unknown} */
-    this.tableProblem = undefined;
     this.part = 'rows';
   }
 
   async open() {
-    await Promise.all([this.chosen && this.show(this.chosen, this.query), this.load()]);
-    if (this.isRemembered && this.rows === null) {
+    await Promise.all([this.described.open(), this.list.open()]);
+    if (this.isRemembered && this.described.value === null) {
       this.chosen = undefined;
     }
     // A view is not read unless the user chooses it, because its query can be expensive.
-    const first = this.list?.relations.find(({ kind }) => kind === 'r');
+    const first = this.list.value?.relations.find(({ kind }) => kind === 'r');
     if (!this.chosen && first) {
       this.show(first);
     }
+    update();
   }
 
   close() {
-    clearTimeout(this.soon);
+    this.list.close();
+    this.described.close();
     this.rows?.close();
   }
 
@@ -87,19 +91,17 @@ export class TablesPage {
     requestAnimationFrame(() => /** @type {HTMLElement | null} */ (document.querySelector('.relations input'))?.focus());
   }
 
-  async load(limit = this.limit) {
-    const request = ++this.requests;
+  /** @returns {Promise<List>} */
+  async readList() {
+    const { limit } = this;
+    const { schemas, relations } = await listTables(this.path, this.searched, limit + 1);
+    return { schemas, relations: relations.slice(0, limit), hasMore: relations.length > limit };
+  }
+
+  /** @param {number} limit @param {number} [waitMs] */
+  listUpTo(limit, waitMs) {
     this.limit = limit;
-    try {
-      const { schemas, relations } = await listTables(this.path, this.searched, limit + 1);
-      if (request === this.requests) {
-        this.list = { schemas, relations: relations.slice(0, limit), hasMore: relations.length > limit };
-        this.problem = undefined;
-      }
-    } catch (error) {
-      this.problem = request === this.requests ? error : this.problem;
-    }
-    update();
+    this.list.load(waitMs);
   }
 
   /** @param {URLSearchParams} query */
@@ -113,32 +115,28 @@ export class TablesPage {
     }
   }
 
-  /** @param {Name} table @param {URLSearchParams} [query] with its filters and its order */
-  async show({ schema, name }, query = queryFor({ schema, name })) {
-    const mine = (this.chosen = { schema, name });
-    /** @type {import('./rows.js').Links} */
-    const links = {
-      addressOf: (table, selection) => this.linkTo(table, selection),
-      onRefresh: () => this.load(),
-      onSelect: (selection) => {
-        this.remember(queryFor(mine, selection));
-        history.replaceState(null, '', this.linkTo(mine, selection));
-      },
-    };
-    this.remember(query);
+  /** @param {Name} table */
+  show({ schema, name }) {
+    this.chosen = { schema, name };
+    this.isRemembered = false;
+    this.remember(queryFor(this.chosen));
     this.rows?.close();
-    this.rows = this.tableProblem = undefined;
-    update();
-    try {
-      const table = await describeTable(this.path, schema, name);
-      if (this.chosen === mine) {
-        this.rows = table ? new Rows(this.path, table, selectionIn(query, table), links) : null;
-        this.rows?.load(0);
-      }
-    } catch (error) {
-      this.tableProblem = this.chosen === mine ? error : this.tableProblem;
-    }
-    update();
+    this.described.reset();
+  }
+
+  /** @param {Table} table */
+  openRows(table) {
+    this.remember(this.query);
+    this.rows?.close();
+    this.rows = new Rows(this.path, table, selectionIn(this.query, table), {
+      addressOf: (other, selection) => this.linkTo(other, selection),
+      onRefresh: () => this.list.load(),
+      onSelect: (selection) => {
+        this.remember(queryFor(table, selection));
+        history.replaceState(null, '', this.linkTo(table, selection));
+      },
+    });
+    this.rows.load(0);
   }
 
   /** @param {Name} table @param {import('../data/statements.js').Selection} [selection] */
@@ -158,21 +156,23 @@ export class TablesPage {
 
   /** @param {Table} [table] without one, the file becomes a new table */
   import(table) {
-    const schemas = this.list?.schemas.filter(({ mayCreate }) => mayCreate).map(({ name }) => name) ?? [];
+    const schemas = this.list.value?.schemas.filter(({ mayCreate }) => mayCreate).map(({ name }) => name) ?? [];
+    const address = location.hash;
     return attempt(async () =>
-      (await import('../csv/import.js')).askToImport(this.path, table, schemas, (filled) => {
-        this.choose(filled);
-        this.load();
+      (await unlessLeft(import('../csv/import.js'))).askToImport(this.path, table, schemas, (filled) => {
+        // An import can still commit after the user has left.
+        if (location.hash === address) {
+          this.choose(filled);
+          this.list.load();
+        }
       }),
     );
   }
 
   view() {
-    if (this.problem) {
-      return failedView(this.problem, () => this.open());
-    }
-    if (!this.list) {
-      return wakeView(true);
+    const { value: list, problem } = this.list;
+    if (!list) {
+      return problem ? failedView(problem, () => this.open()) : wakeView(true);
     }
     const toggle = () => {
       this.showsList = !this.showsList;
@@ -181,17 +181,16 @@ export class TablesPage {
     const { chosen } = this;
     return html`<div class="tables">
         ${chosen ? html`<button class="quiet narrow-only" aria-expanded=${this.showsList} @click=${toggle}>${t('table_chosen', chosen)}</button>` : nothing}
-        ${this.listView(this.list)}<section class="table">${this.tableView()}</section>
+        ${this.listView(list)}<section class="table">${this.tableView(list)}</section>
       </div>
       ${wakeView(false)}`;
   }
 
-  /** @param {NonNullable<TablesPage['list']>} list */
+  /** @param {List} list */
   listView({ schemas, relations, hasMore }) {
     const onSearch = (/** @type {Event} */ event) => {
       this.searched = valueOf(event);
-      clearTimeout(this.soon);
-      this.soon = setTimeout(() => this.load(LISTED), SEARCH_WAIT_MS);
+      this.listUpTo(LISTED, SEARCH_WAIT_MS);
     };
     const used = [...new Set(relations.map(({ schema }) => schema))];
     const isComplete = !this.searched && !hasMore;
@@ -203,7 +202,7 @@ export class TablesPage {
       <div>
         ${byKey([...used, ...empty], (schema) => schema, schemaView)}
         ${this.searched && relations.length === 0 ? html`<p class="hint">${t('no_match')}</p>` : nothing}
-        ${hasMore ? html`<button class="quiet small" @click=${() => this.load(this.limit + LISTED)}>${t('tables_more')}</button>` : nothing}
+        ${hasMore ? html`<button class="quiet small" @click=${() => this.listUpTo(this.limit + LISTED)}>${t('tables_more')}</button>` : nothing}
       </div>
       ${mayWrite() ? html`<button class="quiet" @click=${() => this.import()}>${t('csv_import_new')}</button>` : nothing}
     </aside>`;
@@ -225,16 +224,19 @@ export class TablesPage {
     </li>`;
   }
 
-  tableView() {
+  /** @param {List} list */
+  tableView(list) {
     const { chosen, rows } = this;
     if (!chosen) {
-      return this.list?.relations.length || this.searched
+      return list.relations.length || this.searched
         ? emptyView(t('choose_table'), '')
         : html`${emptyView(t('no_tables'), mayWrite() ? t('no_tables_hint') : '')}${mayWrite() ? invitationView(this.tenant, this.name) : nothing}`;
     }
-    if (!rows) {
-      return this.tableProblem ? failedView(this.tableProblem, () => this.show(chosen, this.query)) : rows === null ? emptyView(t('table_gone', chosen), '') : loadingView();
-    }
+    return loadedView(this.described, (found) => (found && rows ? this.rowsView(rows) : emptyView(t('table_gone', chosen), '')));
+  }
+
+  /** @param {Rows} rows */
+  rowsView(rows) {
     const { table } = rows;
     const partView = (/** @type {string} */ part) => {
       const choose = () => {

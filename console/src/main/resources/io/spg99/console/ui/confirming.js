@@ -1,8 +1,24 @@
-// Asks for a name before a dangerous action.
+// Makes sure that the user means the object that a dialog acts on.
 
 import { html } from 'lit-html';
-import { ask } from './ui.js';
+import { ask, Refusal } from './ui.js';
 import { t } from './words.js';
+
+/**
+ * Waits for what a dialog needs. It fails if the user has gone on meanwhile, because the dialog would seem to belong to
+ * the new table or database.
+ *
+ * @template T
+ * @param {Promise<T>} reading
+ */
+export async function unlessLeft(reading) {
+  const address = location.hash;
+  const value = await reading;
+  if (location.hash !== address) {
+    throw new Refusal(t('cancelled'));
+  }
+  return value;
+}
 
 /**
  * Asks for the name of what is to be deleted.

@@ -41,6 +41,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.apache.pekko.NotUsed;
 import org.apache.pekko.http.javadsl.model.AttributeKeys;
 import org.apache.pekko.http.javadsl.model.HttpHeader;
@@ -63,6 +65,9 @@ import org.apache.pekko.stream.javadsl.Flow;
 public final class SqlRoutes {
 
     private static final String ENFORCE_READ_ONLY = "enforce_read_only";
+
+    private static final Pattern DATABASE_ID =
+            Pattern.compile("(?<id>[0-9a-f]{32})(?<suffix>|" + Pattern.quote(TenantDirectory.READ_SUFFIX) + ")");
 
     private final SqlRunner runner;
     private final PathTargets targets;
@@ -178,8 +183,21 @@ public final class SqlRoutes {
 
     private CompletionStage<SqlLogin> ownersLogin(ApiRequest request) {
         return targets.tenant(request)
-                .thenCompose(tenant -> tenants.credentials(tenant.id()))
-                .thenApply(found -> login(found.orElseThrow(Refused::noTenant), request.path("database")));
+                .thenCompose(tenant -> tenants.credentials(tenant.id())
+                        .thenCombine(
+                                gatewayName(tenant.id(), request.path("database")),
+                                (found, name) -> login(found.orElseThrow(Refused::noTenant), name)));
+    }
+
+    /** The Gateway knows no IDs. A name passes without a query, also because a login may create its database. */
+    private CompletionStage<String> gatewayName(String tenantId, String named) {
+        Matcher parts = DATABASE_ID.matcher(named);
+        return parts.matches()
+                ? databases
+                        .find(tenantId, parts.group("id"))
+                        .thenApply(found -> found.map(row -> row.spec().name() + parts.group("suffix"))
+                                .orElse(named))
+                : CompletableFuture.completedStage(named);
     }
 
     /** The Gateway enforces the key's SQL access, ends the session with the key, and logs the person. */

@@ -154,7 +154,7 @@ class ConsoleActionsIT {
             open("trunk", "");
             browser.click("button", "Create branch");
             browser.write("dialog input[name=name]", name);
-            browser.run(HOLD, isLate ? "/late/credentials$" : "/dbs$");
+            browser.run(HOLD, isLate ? "/credentials$" : "/dbs$");
             browser.click("dialog button[type=submit]", "");
             await().until(() -> api.get(DATABASES + "/" + name)
                     .body()

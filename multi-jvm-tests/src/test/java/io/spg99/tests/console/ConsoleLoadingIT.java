@@ -315,6 +315,8 @@ class ConsoleLoadingIT {
     /** These entries would each need a provider, a connection or stored data, so the browser makes them. */
     @Test
     void eachOtherListReachesItsLastEntry() {
+        String byId = "/v2/tenants/demo/dbs/"
+                + api.database("demo", "original").path("id").asText();
         String time = "'2027-01-01T00:00:00Z'";
         stageList("/v2/dbs?deleted", "items", "{'id':'#','tenant':'demo','name':'gone_#'}");
         openAndReach("deleted", "gone_1200");
@@ -331,20 +333,20 @@ class ConsoleLoadingIT {
         reach(".grants", "grant_1200");
 
         stageList(
-                SHOP_PATH + "/clients",
+                byId + "/clients",
                 "items",
                 "{'id':'#','application_name':'client_#','pinned':[],'connected_at':%s,'last_request_at':%1$s}"
                         .formatted(time));
         openAndReach(SHOP + "/clients", "client_1200");
-        browser.run("stage.lists[arguments[0]].total = 1100", SHOP_PATH + "/clients");
+        browser.run("stage.lists[arguments[0]].total = 1100", byId + "/clients");
         reload();
         browser.see("footer.pages", "1,001–1,100 of 1,100");
 
         stageNothing();
-        stageList(SHOP_PATH + "/logins", "items", "{'id':'#','user':'login_#','sql':'read','expires_at':" + time + "}");
+        stageList(byId + "/logins", "items", "{'id':'#','user':'login_#','sql':'read','expires_at':" + time + "}");
         console.open(SHOP + "/clients");
         reach(".logins", "login_1200");
-        browser.run("stage.lists[arguments[0]].total = 150", SHOP_PATH + "/logins");
+        browser.run("stage.lists[arguments[0]].total = 150", byId + "/logins");
         reload();
         browser.see(".logins footer.pages", "101–150 of 150");
 

@@ -102,6 +102,11 @@ class ConsolePagesIT {
         }
     }
 
+    private String pathById(String database) {
+        return "/v2/tenants/demo/dbs/"
+                + dev.api().database("demo", database).path("id").asText();
+    }
+
     private void page(String hash) {
         browser.run("location.hash = arguments[0]", hash);
         Awaitility.await(hash).atMost(WaitLimits.HANG).until(() -> !browser.shows("main .loading", ""));
@@ -153,7 +158,7 @@ class ConsolePagesIT {
                     true,
                     "stands_for",
                     List.of(days, month));
-            answers.give(path + "/restore-points", Map.of("items", List.of(point)));
+            answers.give(pathById("kept") + "/restore-points", Map.of("items", List.of(point)));
             browser.click(".tabs a", "History");
             browser.see(".retained .schedule", "Next point");
             browser.see(".points li", "the end of the days 2026-12-30 to 2026-12-31, the month 2026-12");
@@ -315,7 +320,7 @@ class ConsolePagesIT {
             browser.see("dialog .problem", "group 2");
             check();
 
-            answers.give("/v2/tenants/demo/dbs/app/move", Map.of("safekeeper_group", 2));
+            answers.give(pathById("app") + "/move", Map.of("safekeeper_group", 2));
             browser.click("dialog button[type=submit]", "Move");
             browser.see(".message", "app has moved to group 2");
         }
@@ -877,7 +882,7 @@ class ConsolePagesIT {
         check();
         try (StagedAnswers answers = new StagedAnswers(browser)) {
             Map<String, ?> slot = Map.of("kind", "slot", "name", NASTY, "message", NASTY);
-            answers.give("/v2/tenants/demo/dbs/shop/losses", Map.of("losses", List.of(slot)));
+            answers.give(pathById("shop") + "/losses", Map.of("losses", List.of(slot)));
             browser.click(".chooser button.bad:enabled", "Restore");
             browser.see("dialog .losses li", "the replication slot " + NASTY);
             browser.see("dialog .losses", "This undoes all changes of the last ");
@@ -922,7 +927,7 @@ class ConsolePagesIT {
         browser.see(".happenings li", "PostgreSQL accepts connections");
         List<String> complaints = browser.complaints();
         // A request for the preview can be under way when it is discarded.
-        complaints.removeIf(complaint -> complaint.contains("/dbs/shop_preview_"));
+        complaints.removeIf(complaint -> complaint.matches(".*/dbs/(shop_preview_|[0-9a-f]{32}).* status of 404 .*"));
         assertEquals(List.of(), complaints);
         tabs.open("");
     }

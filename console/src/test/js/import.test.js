@@ -34,7 +34,7 @@ test('every way to save a sheet gives the same rows', async () => {
     RUSSIAN,
     `\ufeff${RUSSIAN};;\r\n\r\n`,
     `sep=;\r\n${RUSSIAN}\x1a`,
-    `Отчёт;;\r\n;;\r\n${RUSSIAN}`,
+    `;;\r\n\r\n${RUSSIAN}`,
     RUSSIAN.replaceAll('\r\n', ';\r'),
     RUSSIAN.replace('\r\n', '\n'),
     TABS,
@@ -104,7 +104,7 @@ test("a spreadsheet's file with CRLF is not taken for an export", async () => {
   const file = "a ,b\r\n'+1, 5\r\n+2, \r\n,\r\n";
   assert.match(await messageOf(file), /empty rows/);
   const { names, types, rows } = await read(file, { blank: 'leave' });
-  assert.deepEqual([names, types, rows], [['a', 'b'], 'text bigint', "'+1,5\n+2,\n"]);
+  assert.deepEqual([names, types, rows], [['a', 'b'], 'text numeric', "'+1,5\n+2,\n"]);
   const table = tableOf({ a: 'mood', b: 'uuid' });
   table.columns[0].choices = ['calm'];
   assert.equal(await rowsOf('a,b\r\ncalm , 1\r\n', { table }), 'calm,1\n');
@@ -113,6 +113,13 @@ test("a spreadsheet's file with CRLF is not taken for an export", async () => {
 test('a new table from an export has its types', async () => {
   const id = '123e4567-e89b-12d3-a456-426614174000';
   assert.equal((await read(`a,b,c,d\r\nf,t,${id},-$5.00\r\n`)).types, 'boolean boolean uuid numeric');
+});
+
+test('whole numbers get a type that would not round a later fraction, unless they are IDs', async () => {
+  const names = ['id', 'order_id', 'Order ID', 'orderId', 'price', 'paid', 'PAID', 'idle'];
+  const { types } = await read(`${names}\r\n${names.map((_, i) => i)}\r\n`);
+  assert.equal(types, 'bigint bigint bigint bigint numeric numeric numeric numeric');
+  assert.equal((await read(`id\n${'1\n'.repeat(200_000)}1.5\n`)).types, 'numeric', 'the last row counts too');
 });
 
 test('amounts are numbers only if they have one currency', async () => {
@@ -194,25 +201,28 @@ test(`the short ways for usual cells agree with the long ones, with seed ${SEED}
   }
 });
 
-test('a header can have numbers and dates, and the user is asked if it looks like the rows below', async () => {
+test('the first row is the header if it has only names, and otherwise the user is asked', async () => {
   const line = async (content, table) => {
     const { headerLine, doubt } = (await read(content, { table })).job.sheet;
     return doubt ?? headerLine;
   };
-  for (const content of ['region;2025;2026\nnorth;10;11\n', 'item,2026-01-01,2026-02-01\ntea,10,11\n', 'name;14.03.2026\nAnn;late\n']) {
-    assert.equal(await line(content), 1, content);
-  }
-  for (const content of ['north;2025;7\nsouth;10;11\n', 'region,1,2\r\nnorth,10,11\r\n', 'x,14 Mar 2026\ny,15 Mar 2026\n']) {
+  for (const content of ['region;2025\nnorth;10\n', 'x,14 Mar 2026\r\ny,late\r\n', 'x;true\ny;false\n', 'Sales;;\na;b;c\n', ';Sizes;Weights\na;b;c\n']) {
     assert.equal(await line(content), 'header', content);
   }
-  assert.equal(await line('Sales;;\nRegion;1;2\nnorth;10;11\n', tableOf({ region: 'text', 1: 'bigint', 2: 'bigint' })), 2);
-  assert.equal(await line('north,1\r\nsouth,2\r\n', tableOf({ name: 'text', n: 'bigint' })), 0);
+  assert.equal(await line('a;b;\nx;1;\n'), 1);
+  assert.equal(await line('Region;1;note\nnorth;10;x\n', tableOf({ region: 'text', 1: 'bigint' })), 1);
+  assert.equal(await line('north,x\r\nsouth,y\r\n', tableOf({ name: 'text', note: 'text' })), 'header');
+  const titled = '# Sales\n# March\na, b\nx, "y, z"\nv, w\n';
+  assert.match(await messageOf(titled), /Choose the header/);
+  assert.equal(await rowsOf(titled, { header: 3 }), 'x,"y, z"\nv,w\n');
+  assert.equal(await rowsOf(`Отчёт;;\r\n;;\r\n${RUSSIAN}`, { header: 3 }), ROWS);
+  assert.equal(await rowsOf('north,1\nsouth,2\n', { header: 0 }), 'north,1\nsouth,2\n');
   assert.equal(await rowsOf("region,10,20\r\n'=north,5,6\r\n,,\r\n", { header: 1, blank: 'keep' }), '=north,5,6\n,,\n');
 });
 
 test('the user is asked for a delimiter that the library does not find', async () => {
   assert.match(await messageOf('Title\n\na;b\nx;1\n'), /delimiter is unclear/);
-  assert.equal(await rowsOf('Title\n\na;b\nx;1\n', { delimiter: ';' }), 'x,1\n');
+  assert.equal(await rowsOf('Title\n\na;b\nx;1\n', { delimiter: ';', header: 3 }), 'x,1\n');
   assert.match(await messageOf('amount\n1,5\n2,25\n'), /delimiter/);
   assert.equal(await rowsOf('amount\n1,5\n2,25\n', { delimiter: ';' }), '1.5\n2.25\n');
   assert.equal(await rowsOf('amount\n"1,5"\n'), '1.5\n');

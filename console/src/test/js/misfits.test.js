@@ -39,14 +39,14 @@ test('a row of units, a placeholder and a total are named, and nothing changes w
 
 test('the choices give the columns their types, and touch no other cell', async () => {
   const { types, sent, reading, leftOut } = await read([...SALES, TOTAL], ['leave', 'null', 'leave']);
-  assert.equal(types, 'bigint text date numeric bigint boolean');
+  assert.equal(types, 'bigint text date numeric numeric boolean');
   assert.deepEqual(sent, ['1,tea,2026-03-14,11.74,2,true', '2,n/a,2026-03-15,1500,,false']);
   assert.deepEqual([await lineInFile(reading, 2), await lineInFile(reading, 3), leftOut], [3, 4, 2]);
   assert.equal((await read([...SALES, TOTAL], ['leave', 'keep', 'null'])).types, 'bigint text date numeric text boolean');
 });
 
 test('a line that is left out decides neither a type nor a convention', async () => {
-  assert.equal((await read(['id,n', '1,1', '2,2', 'Mean,1.5'], ['leave'])).types, 'bigint bigint');
+  assert.equal((await read(['id,n', '1,1', '2,2', 'Mean,1.5'], ['leave'])).types, 'bigint numeric');
   await assert.rejects(read(['id,day', '1,01/02/2026', 'Printed,28/12/2026'], ['leave']), /can begin with the day/);
 });
 
@@ -63,7 +63,7 @@ test('placeholders are named however many there are', async () => {
   for (const value of ['n/a', 'N/A', 'NA', '#N/A', '#DIV/0!', '#NAME?', '#Н/Д', '#ЗНАЧ!', 'н/д', '-', '—', '?', 'NULL', '(null)', 'NaN', '\\N', '####']) {
     const rows = ['n,day', '1,1 May 2026', ...Array(5).fill(` ${value} ,${value}`)];
     const { named, types, sent } = await read(rows, ['null']);
-    assert.deepEqual([named, types, sent.at(-1)], [[`3,4,5 of 5: n=${value},day=${value}`], 'bigint date', ','], value);
+    assert.deepEqual([named, types, sent.at(-1)], [[`3,4,5 of 5: n=${value},day=${value}`], 'numeric date', ','], value);
   }
 });
 

@@ -80,11 +80,15 @@ async function exported(name, query = '?exact=false') {
 }
 
 /** Accepts all that the dialog proposes, and answers its questions as they are right for an export. A table that does not exist is created. */
-async function load(name, content, signal) {
+async function load(name, content, { signal, headerLine } = {}) {
   const job = new ImportJob(DATABASE, await described(name));
   job.tableName = name;
   job.open(new File([content], 'file.csv'));
   await job.reading;
+  if (headerLine) {
+    job.setHeaderLine(headerLine);
+    await job.reading;
+  }
   if (job.found && job.question(job.found)) {
     // Only a new table needs to be told that 1.234 is a fraction.
     for (const i of job.table ? [] : job.found.columns.keys()) {
@@ -151,6 +155,13 @@ test(`an export and a new table from it give the same values, with seed ${SEED}`
   }
 });
 
+test('a new table from an export of whole amounts keeps a later fraction, and an import rounds no ID', async () => {
+  await run('CREATE TABLE bill (id int, amount numeric)', 'INSERT INTO bill VALUES (1, 10), (2, 20)');
+  await load('new_bill', await exported('bill'));
+  assert.deepEqual(await run('INSERT INTO new_bill VALUES (3, 1.5) RETURNING amount, pg_typeof(id)'), [['1.5', 'bigint']]);
+  await assert.rejects(load('new_bill', 'id,amount\n4,1\n1.5,1\n'), /Nothing was imported. Line 3, column “id”/);
+});
+
 test('sequences continue after the imported IDs, and never move back', async () => {
   await run(
     'CREATE SEQUENCE shared',
@@ -209,7 +220,7 @@ test('an import that commits just before Cancel is reported as imported', async 
     }
     return response;
   };
-  const job = await load('late', 'id\n1\n', cancel.signal).finally(() => (globalThis.fetch = usual));
+  const job = await load('late', 'id\n1\n', { signal: cancel.signal }).finally(() => (globalThis.fetch = usual));
   assert.match(job.summary, /too late/);
   assert.deepEqual(await run('TABLE late'), [['1']]);
 });
@@ -226,11 +237,11 @@ test('a label cannot end its comment, and names only one import', async () => {
 
 test('headers that PostgreSQL would refuse give a table', async () => {
   const long = 'я'.repeat(40);
-  await load('survey', `${long},${long}!,xmin,,"a\nb"\n1,2,3,4,5\n`);
+  await load('survey', `${long},${long}!,xmin,,"a\nb"\n1,2,3,4,5\n`, { headerLine: 1 });
   assert.deepEqual((await described('survey')).columns.map(({ name }) => name), ['я'.repeat(31), `${'я'.repeat(30)}_2`, 'xmin_2', 'column_4', 'a b']);
 });
 
 test("PostgreSQL's refusal names the line of the file", async () => {
   await run('CREATE TABLE checked (note text, n int CHECK (n > 0))');
-  await assert.rejects(load('checked', 'Title\n\nnote,n,\n"x\ny",1,\n\n"z\n",0,\nlast,1,\n'), /Nothing was imported. Line 7:/);
+  await assert.rejects(load('checked', 'Title\n\nnote,n,\n"x\ny",1,\n\n"z\n",0,\nlast,1,\n', { headerLine: 3 }), /Nothing was imported. Line 7:/);
 });

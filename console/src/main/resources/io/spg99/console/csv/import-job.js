@@ -12,7 +12,7 @@ import { FIRST_YEAR } from './dates.js';
 import { findMisfits, kindOfType, Repairs } from './misfits.js';
 import { isTaken, proposeNames, shortened } from './names.js';
 import { isWhole } from './rounding.js';
-import { findSheet, loosely } from './sheet.js';
+import { findSheet, loosely, withHeader } from './sheet.js';
 import { FileProblem } from './spreadsheet.js';
 import { lineInFile, prepare, survey } from './upload.js';
 import './words-import.js';
@@ -29,6 +29,12 @@ export const TYPES = { text: 'S', bigint: 'N', numeric: 'N', boolean: 'B', date:
 
 export const SKIP = 'skip';
 
+/** Also "Order ID" and "orderId", but not "paid". */
+const NAME_OF_ID = /(?:(?:^|\P{L})[Ii][Dd]|\p{Ll}I[Dd])$/u;
+
+/** A file cannot say that a column has no fractions, and an INSERT rounds 1.5 for a bigint in silence. @param {string} type @param {string} name */
+const proposedType = (type, name) => (type === 'bigint' && !NAME_OF_ID.test(name.trim()) ? 'numeric' : type);
+
 /** @param {unknown} error */
 const readable = (error) => (error instanceof FileProblem ? new Refusal(t(error.word, error.parts)) : error);
 
@@ -42,7 +48,7 @@ export class ImportJob {
     this.table = table;
     this.tableName = '';
     /** @type {import('./sheet.js').Sheet} */
-    this.sheet = { file: new Blob(), encoding: '', delimiter: ',', newline: '\n', headerLine: 1 };
+    this.sheet = { file: new Blob(), encoding: '', delimiter: ',', newline: '\n', first: [], headerLine: 1 };
     /** What the file shows as it is. @type {Survey | undefined} */
     this.whole = undefined;
     /** What it shows after the repairs that the user has chosen. @type {Survey | undefined} */
@@ -74,6 +80,9 @@ export class ImportJob {
       const sheet = await change();
       signal.throwIfAborted();
       this.sheet = sheet;
+      if (sheet.doubt) {
+        throw new Refusal(t(`csv_ask_${sheet.doubt}`));
+      }
       return survey(sheet, undefined, signal);
     });
   }
@@ -134,13 +143,13 @@ export class ImportJob {
   /** @param {{file?: Blob, encoding?: string, delimiter: string}} change an empty delimiter is left to the library */
   sheetWith(change) {
     // The dialog shows the choice even if the file cannot be read with it.
-    this.sheet = { ...this.sheet, ...change, delimiter: change.delimiter || ',', doubt: undefined };
+    this.sheet = { ...this.sheet, ...change, delimiter: change.delimiter || ',', first: [], doubt: undefined };
     return findSheet(this.sheet.file, this.sheet.encoding, this.table?.columns.map(({ name }) => name) ?? [], change.delimiter);
   }
 
   /** @param {number} headerLine */
   setHeaderLine(headerLine) {
-    this.read(async () => ({ ...this.sheet, headerLine, doubt: this.sheet.doubt === 'delimiter' ? 'delimiter' : undefined }));
+    this.read(async () => withHeader(this.sheet, headerLine));
   }
 
   /** An export has an apostrophe before every text that looks like a formula. @param {Survey} found */
@@ -176,7 +185,7 @@ export class ImportJob {
     );
     return found.columns.map(({ example, type }, i) => {
       const column = places.indexOf(places[i]) === i && all[places[i]];
-      const proposed = !this.table ? type : !column ? '' : column.isGenerated ? SKIP : String(places[i]);
+      const proposed = !this.table ? proposedType(type, found.names[i]) : !column ? '' : column.isGenerated ? SKIP : String(places[i]);
       return this.picked.get(i) ?? (example || column || found.names[i].trim() ? proposed : SKIP);
     });
   }
@@ -237,7 +246,7 @@ export class ImportJob {
       const unclear = target && !target.convention && found.columns[i].formAs(target.category).unclear;
       return unclear && t(target.category === 'N' ? 'csv_ask_number' : 'csv_ask_date', { ...unclear, column: this.nameOf(i) });
     });
-    return (this.sheet.doubt && t(`csv_ask_${this.sheet.doubt}`)) || columns.find(Boolean) || (this.options(found).blank ? '' : t('csv_ask_blank'));
+    return columns.find(Boolean) || (this.options(found).blank ? '' : t('csv_ask_blank'));
   }
 
   /** @param {Survey} found @returns {import('./upload.js').Reading} */

@@ -83,9 +83,9 @@ function rareOptionsView(job, found) {
 
 /** @param {ImportJob} job @param {string[]} schemas */
 function optionsView(job, schemas) {
-  const { encoding, delimiter, headerLine, doubt } = job.sheet;
+  const { encoding, delimiter, first, headerLine, doubt } = job.sheet;
   const delimiters = [...new Set([...DELIMITERS, delimiter])].map((one) => [one, one.replace('\t', t('csv_tab'))]);
-  const setHeader = (/** @type {Event} */ event) => typedValue(event) && job.setHeaderLine(Number(typedValue(event)));
+  const headers = [['0', t('csv_no_header')], ...first.map(({ line, cells }) => [String(line), `${line}: ${valueText(cells.join(delimiter))}`])];
   const setName = (/** @type {Event} */ event) => Object.assign(job, { tableName: typedValue(event) });
   const newTable = () =>
     html`<label>${t('schema')}<select name="schema">${schemas.map((one) => html`<option value=${one} ?selected=${one === 'public'}>${one}</option>`)}</select></label>
@@ -93,7 +93,7 @@ function optionsView(job, schemas) {
   return html`<div class="options">
     ${selectView('encoding', t('csv_encoding'), encoding, withTexts('encoding', ENCODINGS), (one) => job.read(() => job.sheetWith({ encoding: one, delimiter: '' })))}
     ${selectView('delimiter', t('csv_delimiter'), doubt === 'delimiter' ? '' : delimiter, delimiters, (one) => job.read(() => job.sheetWith({ delimiter: one })))}
-    <label>${t('csv_header')}<input type="number" name="header" min="0" required .value=${doubt === 'header' ? '' : String(headerLine)} @input=${setHeader} /></label>
+    ${first.length > 0 ? selectView('header', t('csv_header'), doubt === 'header' ? '' : String(headerLine), headers, (one) => job.setHeaderLine(Number(one))) : nothing}
     ${job.found ? rareOptionsView(job, job.found) : nothing} ${job.table ? nothing : newTable()}
   </div>`;
 }
@@ -126,12 +126,13 @@ function columnsView(job, found) {
   const rowView = (column, i) => {
     const change = job.prepared?.changes[i].first.get(column.example);
     const note = change ? t('csv_read_as', { value: valueText(change.value) }) : column.isInDoubt && choices[i] === 'text' ? t('csv_doubt') : '';
+    const warning = choices[i] === 'bigint' ? html`<small>${t('csv_whole')}</small>` : nothing;
     const pick = (/** @type {Event} */ event) => job.pick(i, typedValue(event));
     return html`<tr>
       <th scope="row">${job.nameOf(i).slice(0, 200)}</th>
       <td><code>${column.example.slice(0, 80)}</code>${note ? html`<small>${note}</small>` : nothing}${targets[i] ? conventionView(job, column, i, targets[i]) : nothing}</td>
       ${own ? nothing : nameView(i)}
-      <td><select required aria-label="${headings.at(-1)}: ${job.nameOf(i)}" @input=${pick}>${choicesView(choices[i], options)}</select></td>
+      <td><select required aria-label="${headings.at(-1)}: ${job.nameOf(i)}" @input=${pick}>${choicesView(choices[i], options)}</select>${warning}</td>
     </tr>`;
   };
   return html`<table class="mapping">

@@ -1,4 +1,4 @@
-// Finds out how a CSV file is laid out: whether it has the form of an export, and which line has the column names.
+// Finds out how a CSV file is laid out: whether it has the form of an export, and what the user must say about it.
 
 import { contentOf } from './cells.js';
 import { withoutApostrophe, withQuotes } from './csv.js';
@@ -9,6 +9,7 @@ import { DELIMITERS, findFormat, readRecords } from './spreadsheet.js';
 
 /**
  * @typedef {object} Layout
+ * @property {CsvRecord[]} first the first records, among which the user can choose the header
  * @property {number} headerLine 0 if the file begins with data
  * @property {boolean} [mayBeExport] whether it is written as an export is, which some spreadsheets also do
  * @property {'delimiter' | 'header'} [doubt] what the user has to say
@@ -17,7 +18,7 @@ import { DELIMITERS, findFormat, readRecords } from './spreadsheet.js';
 /** @typedef {Format & Layout} Sheet */
 
 /** The layout is found in this many records. */
-const SAMPLE = 50;
+const SAMPLE = 100;
 
 /** @param {string} name */
 export const loosely = (name) => name.toLowerCase().replace(/[\s_-]+/g, '');
@@ -43,23 +44,23 @@ async function sample(format) {
  */
 export async function findSheet(file, encoding, names, chosen = '') {
   const { head, ...guessed } = await findFormat(file, encoding);
-  const asExport = { file, encoding, delimiter: ',', newline: '\n' };
+  const asExport = { file, encoding, delimiter: ',', newline: '\n', mayBeExport: true };
   const exported = await sample(asExport);
   const first = exported[0]?.cells ?? [null];
   const written = exported.map(({ cells }) => `${cells.map(withQuotes).join(',')}\r\n`).join('');
   const isEven = first.every(Boolean) && exported.every(({ cells }) => cells.length === first.length);
   if (encoding === 'utf-8' && (chosen || ',') === ',' && isEven && head.startsWith(written.slice(0, head.length))) {
     if (first.every((cell) => names.includes(withoutApostrophe(cell ?? '')))) {
-      return { ...asExport, headerLine: 1, mayBeExport: true };
+      return { ...asExport, first: exported, headerLine: 1 };
     }
     // An export leaves bars and spaces without quotes, so a|b and "a, b" look like one.
     if (!(first.length === 1 ? first[0]?.includes('|') : isPadded(first))) {
-      return { ...asExport, ...findHeader(exported, names), mayBeExport: true };
+      return withFirstRow(asExport, exported, names);
     }
   }
   const format = { ...guessed, delimiter: chosen || guessed.delimiter || ',' };
   const found = await sample(format);
-  const sheet = { ...format, ...findHeader(found, names) };
+  const sheet = withFirstRow(format, found, names);
   // The library finds no delimiter in a short file with a title, and prefers one that is frequent inside the values.
   if (!chosen && (!guessed.delimiter || found[0]?.cells.length === 1)) {
     const splits = await Promise.all(DELIMITERS.map((delimiter) => sample({ ...format, delimiter })));
@@ -67,33 +68,31 @@ export async function findSheet(file, encoding, names, chosen = '') {
       return { ...sheet, doubt: 'delimiter' };
     }
   }
-  const header = found.find(({ line }) => line === sheet.headerLine);
-  return { ...sheet, isPadded: DELIMITERS.includes(sheet.delimiter) && isPadded(header?.cells ?? []) };
+  return sheet;
 }
 
-/** @param {string} cell */
-const kindOf = (cell) => (/^(19|20)\d\d$/.test(cell) ? 'year' : contentOf(cell).kind);
-
 /**
- * The column names can be below a title. They can be numbers or dates if the values below them are not.
+ * Takes the first row as the header. The user is asked if that row can be a title or data.
  *
+ * @param {Format} format
  * @param {CsvRecord[]} records
  * @param {string[]} names of the table's columns
- * @returns {Layout}
  */
-function findHeader(records, names) {
-  const rows = records.map(({ line, cells }) => ({ line, cells: cells.map((cell) => cell?.trim() ?? '') })).filter(({ cells }) => cells.some(Boolean));
-  const filled = rows.map(({ cells }) => cells.filter(Boolean));
-  const half = Math.max(...filled.map(({ length }) => length)) / 2;
-  const known = new Set(names.map(loosely));
-  /** @param {number} i */
-  const isHeader = (i) =>
-    filled[i].filter((cell) => known.has(loosely(cell))).length > half ||
-    rows[i].cells.every((cell, column) => {
-      const below = rows.slice(i + 1).flatMap(({ cells }) => (cells[column] ? kindOf(cells[column]) : []));
-      return !cell || ['text', 'truth'].includes(kindOf(cell)) || (below.length > 0 && !below.includes(kindOf(cell)));
-    });
-  const header = rows.length > 0 ? [filled.findIndex(({ length }) => length > half), 0].find(isHeader) : undefined;
-  // A table's own names would have been recognized. For a new one, region,1,2 can be names or data.
-  return header === undefined ? { headerLine: 0, doubt: names.length === 0 && rows.length > 0 ? 'header' : undefined } : { headerLine: rows[header].line };
+function withFirstRow(format, records, names) {
+  const first = records.filter(({ cells }) => cells.some((cell) => cell?.trim()));
+  const header = first[0]?.cells.map((cell) => cell?.trim() ?? '') ?? [];
+  const isKnown = (/** @type {string} */ cell) => names.some((name) => loosely(name) === loosely(cell));
+  /** @param {string} cell @param {number} i */
+  const isName = (cell, i) => (cell ? isKnown(cell) || contentOf(cell).kind === 'text' : !first.some(({ cells }) => cells[i]?.trim()));
+  const isTitle = header.length === 1 && first.some(({ cells }) => cells.length > 1);
+  const isHeader = !isTitle && header.every(isName) && (names.length === 0 || header.some(isKnown));
+  const sheet = withHeader({ ...format, first, headerLine: 0 }, first[0]?.line ?? 0);
+  return isHeader || first.length === 0 ? sheet : { ...sheet, doubt: /** @type {const} */ ('header') };
+}
+
+/** @param {Sheet} sheet @param {number} headerLine @returns {Sheet} */
+export function withHeader(sheet, headerLine) {
+  const header = sheet.first.find(({ line }) => line === headerLine)?.cells ?? [];
+  const doubt = sheet.doubt === 'header' ? undefined : sheet.doubt;
+  return { ...sheet, headerLine, doubt, isPadded: !sheet.mayBeExport && DELIMITERS.includes(sheet.delimiter) && isPadded(header) };
 }

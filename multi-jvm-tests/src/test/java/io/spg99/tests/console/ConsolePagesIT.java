@@ -614,15 +614,18 @@ class ConsolePagesIT {
 
     @Test
     void givenColumnsWithTwoReadings_whenTheUserAnswersAndRenames_thenEachIsReadInItsOwnWay() throws IOException {
-        Path file =
-                Files.writeString(directory.resolve("parcels.csv"), "part;kg;day;xmin\n1.1;1,250;01/02/2026;1,250\n");
+        Path file = Files.writeString(
+                directory.resolve("parcels.csv"), "Parcels;;;\npart;kg;day;xmin\n1.1;1,250;01/02/2026;1,250\n");
         tabs.open("tables");
         browser.click("button", "New table from CSV");
         browser.write("dialog input[type=file]", file.toString());
-        browser.see(".csv-question", "Line 2, column “kg”");
+        browser.see("dialog .problem", "Choose the header");
+        browser.see("select[name=header] option", "2: part;kg;day;xmin");
+        tabs.choose("select[name=header]", "2");
+        browser.see(".csv-question", "Line 3, column “kg”");
         check();
         tabs.choose("select[name=form-1]", "comma");
-        browser.see(".csv-question", "Line 2, column “day”");
+        browser.see(".csv-question", "Line 3, column “day”");
         tabs.choose("select[name=form-2]", "mdy");
         tabs.choose("select[name=form-3]", "point");
         browser.see(".mapping td", "read as 1250");
@@ -655,10 +658,11 @@ class ConsolePagesIT {
         tabs.choose("#misfit-2", "leave");
         tabs.choose("select[name=years]", "2000");
         browser.see(".mapping caption", "Rows in the file: 4. Left out: 2.");
+        browser.see(".mapping td", "A later INSERT would round 1.5");
         check();
         tabs.submit();
         assertEquals(
-                "bigint date numeric bigint: (1,2026-03-14,11.74,2) (2,2026-05-01,1500,)",
+                "bigint date numeric numeric: (1,2026-03-14,11.74,2) (2,2026-05-01,1500,)",
                 tabs.sql("SELECT min(concat_ws(' ', pg_typeof(id), pg_typeof(day), pg_typeof(amount), pg_typeof(kg)))"
                         + " || ': ' || string_agg(orders::text, ' ' ORDER BY id) FROM orders"));
         assertEquals(List.of(), browser.complaints());

@@ -190,7 +190,7 @@ test(`the short ways for usual cells agree with the long ones, with seed ${SEED}
   for (let round = 0; round < 10_000; round++) {
     const [category, make, types] = pick(kinds);
     const [cell, target] = [make(), { category, type: pick(types), convention: pick(category === 'N' ? ['point', 'comma'] : ['dmy']) }];
-    if (unchangedValues(target)?.test(cell)) {
+    if (new RegExp(`^${unchangedValues(target)}$`).test(cell)) {
       assert.equal(valueFor(cell, target, {}, 1), cell, target.type);
     }
     if (category === 'D' && readDate(cell, 'dmy')) {
@@ -198,6 +198,33 @@ test(`the short ways for usual cells agree with the long ones, with seed ${SEED}
     } else if (category === 'D') {
       assert.equal(contentOf(cell).kind, 'text', cell);
     }
+  }
+});
+
+test(`rows that are passed on as they are written give the same values as converted ones, with seed ${SEED}`, async () => {
+  const table = tableOf({ id: 'bigint', note: 'text', code: 'character varying(2)', amount: 'numeric(6,1)', seen: 'timestamp', paid: 'boolean' });
+  Object.assign(table.columns[2], { category: 'S' });
+  Object.assign(table.columns[3], { category: 'N' });
+  const usual = [['1'], ['"a, ""b"" c"', '""', ''], ['ab', ''], ['1.5', '-2', ''], ['2026-01-02 03:04:05', ''], ['t', 'FALSE', '']];
+  const odd = [['007', ' 1'], ["'=1", '"\'=1"', '"a\r\nb"', '5" disk'], ['ab ', '"ab "'], ['1.25'], ['2026-01-02T03:04:05'], ['wahr', '""']];
+  const oddRows = [',,,,,', ',"",,,,', '', '1,short', ...odd.flatMap((cells, i) => cells.map((cell) => usual.map(pick).with(i, cell).join()))];
+  const outcome = async (content, delimiter) => {
+    const { job, rows } = await read(content, { table, delimiter, blank: 'leave', apostrophes: 'remove' });
+    return { rows: rows.replace(/x+/, 'x'), changes: job.prepared.changes };
+  };
+  for (const row of oddRows) {
+    // The long row ends the first piece of the file. A conversion puts its semicolon in quotes.
+    const rows = [`1,${'x'.repeat(2 ** 18)};,,,,`, ...many(20, () => usual.map(pick).join()), row, usual.map(pick).join()];
+    const file = `id,note,code,amount,seen,paid\n${rows.map((one) => one + pick(['\n', '\r\n'])).join('')}`;
+    const converted = await outcome(file.replace(/,(?! "")/g, '|'), '|');
+    assert.deepEqual(await outcome(file, ','), { ...converted, rows: converted.rows.replace('"x;"', 'x;') }, row);
+  }
+});
+
+test('a large file can have as many columns as a table', async () => {
+  for (const width of [100, 1600]) {
+    const rows = `${Array(width).fill('x'.repeat(50_000 / width))}\n`.repeat(6);
+    assert.ok((await rowsOf(`${Array(width).fill('a')}\n${rows}`)) === rows, `${width} columns`);
   }
 });
 

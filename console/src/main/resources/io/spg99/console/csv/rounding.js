@@ -12,16 +12,22 @@ const scaleOf = (/** @type {string} */ type) => (type === 'money' ? '2' : /^nume
 const precisionOf = (/** @type {string} */ type) => Number(/\((\d)\)/.exec(type)?.[1] ?? 6);
 const hasOffset = (/** @type {string} */ type) => type === 'timestamptz' || type.endsWith(' with time zone');
 
-/** Matches usual cells that the column stores as they are written, which saves most of the work. @param {import('./values.js').Target} target */
+/**
+ * @param {import('./values.js').Target} target
+ * @returns {string} a pattern for usual cells that the column stores as they are written, which saves most of the work
+ */
 export function unchangedValues({ category, type, convention }) {
   if (category === 'D') {
     const time = ` \\d\\d:\\d\\d:\\d\\d(?:\\.\\d{0,${precisionOf(type)}}(?<=\\d))?${hasOffset(type) ? '(?:[+-]\\d\\d(?::\\d\\d)?)?' : ''}`;
-    return new RegExp(`^\\d{4}-\\d\\d-\\d\\d${type.startsWith('timestamp') ? `(?:${time})?` : ''}$`);
+    return `\\d{4}-\\d\\d-\\d\\d${type.startsWith('timestamp') ? `(?:${time})?` : ''}`;
   }
-  const scale = isWhole(type) || convention !== 'point' ? 0 : Number(scaleOf(type) ?? 100);
-  const length = { real: 6, 'double precision': 15 }[type] ?? 100;
-  const number = `^-?(?=.{1,${length}}$)(?:0|[1-9]\\d*)${scale > 0 ? `(?:\\.\\d{1,${scale}})?` : ''}$`;
-  return category === 'N' && !type.includes(',-') ? new RegExp(number) : undefined;
+  if (category === 'N' && !type.includes(',-')) {
+    const scale = isWhole(type) || convention !== 'point' ? 0 : Number(scaleOf(type) ?? 100);
+    const length = { real: 6, 'double precision': 15 }[type] ?? 100;
+    return `-?(?![\\d.]{${length + 1}})(?:0|[1-9]\\d*)${scale > 0 ? `(?:\\.\\d{1,${scale}})?` : ''}`;
+  }
+  // The empty class matches nothing.
+  return category === 'B' ? '(?:t|f|true|false|TRUE|FALSE)' : type === 'uuid' ? '[\\da-f-]{36}' : '[]';
 }
 
 /** Returns a number as digits without zeros at their ends, times a power of ten. @param {string} number */

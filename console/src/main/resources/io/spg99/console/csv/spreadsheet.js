@@ -2,6 +2,7 @@
 
 /** @typedef {{line: number, cells: (string | null)[]}} CsvRecord  a cell is null if it is empty and has no quotes */
 /** @typedef {{file: Blob, encoding: string, delimiter: string, newline: string, isPadded?: boolean}} Format  a padded file has a space after each delimiter */
+/** @typedef {(text: string, line: number) => string} Shortcut  returns the whole records at the start of the text that need not be split */
 
 export const DELIMITERS = ['\t', ';', '|', ','];
 
@@ -80,8 +81,13 @@ function markNulls(cells, text, at, delimiter) {
   return lines;
 }
 
-/** @param {Format} format @param {(record: CsvRecord) => void} take @param {AbortSignal} [signal] */
-export async function readRecords({ file, encoding, delimiter, newline, isPadded }, take, signal) {
+/**
+ * @param {Format} format
+ * @param {(record: CsvRecord) => void} take
+ * @param {AbortSignal} [signal]
+ * @param {Shortcut} [shortcut] is offered each piece but the first
+ */
+export async function readRecords({ file, encoding, delimiter, newline, isPadded }, take, signal, shortcut) {
   // The library knows a quote only as the first character of a cell.
   const padding = isPadded && new RegExp(`([${delimiter}\\r\\n]|^) *("[^"]*(?:""[^"]*)*"?)?`, 'g');
   const read = textOf(file, encoding);
@@ -103,10 +109,10 @@ export async function readRecords({ file, encoding, delimiter, newline, isPadded
   for (let from = 0, to = PIECE_BYTES; from < file.size; from = to, to += Math.max(PIECE_BYTES, text.length)) {
     text += await read(from, to);
     signal?.throwIfAborted();
-    const preamble = (from === 0 && PREAMBLE.exec(text)?.[0]) || '';
+    const skipped = (from === 0 ? PREAMBLE.exec(text)?.[0] : shortcut?.(text, line)) ?? '';
     // DOS programs end a file with Ctrl-Z.
     const end = to >= file.size && text.endsWith('\x1a') ? -1 : undefined;
-    [text, start, line] = [text.slice(preamble.length, end), 0, line + lineBreaks(preamble)];
+    [text, start, line] = [text.slice(skipped.length, end), 0, line + lineBreaks(skipped)];
     if (text.includes('\0')) {
       throw new FileProblem('csv_nul', { line: line + lineBreaks(text.slice(0, text.indexOf('\0'))) });
     }

@@ -9,6 +9,7 @@ import { valueFor } from './values.js';
 
 /** @typedef {import('./sheet.js').Sheet} Sheet */
 /** @typedef {import('./spreadsheet.js').CsvRecord} CsvRecord */
+/** @typedef {import('./spreadsheet.js').Shortcut} Shortcut */
 /** @typedef {import('./misfits.js').Repairs} Repairs */
 
 /**
@@ -50,8 +51,9 @@ const isBlank = ({ cells }) => !cells.some((cell) => cell?.trim());
  * @param {Sheet} sheet
  * @param {(record: CsvRecord, width: number) => void} take
  * @param {AbortSignal} [signal]
+ * @param {Shortcut} [shortcut]
  */
-function readSheet(sheet, take, signal) {
+function readSheet(sheet, take, signal, shortcut) {
   let width = 0;
   /** @param {CsvRecord} record */
   const takeRow = (record) => {
@@ -61,7 +63,7 @@ function readSheet(sheet, take, signal) {
       take(record, width);
     }
   };
-  return readRecords(sheet, takeRow, signal);
+  return readRecords(sheet, takeRow, signal, shortcut);
 }
 
 /** Reads the whole file once. @param {Sheet} sheet @param {Repairs} [repairs] @param {AbortSignal} [signal] @returns {Promise<Survey>} */
@@ -119,9 +121,10 @@ export async function survey(sheet, repairs = NO_REPAIRS, signal = undefined) {
  * @param {(row: string, line: number) => void} take is given each row in the format of COPY
  * @param {(column: number, line: number, cell: string, value: string | null) => void} onChange is told each value that differs from its cell
  * @param {AbortSignal} [signal]
+ * @param {Shortcut} [shortcut]
  */
-function convert({ sheet, targets, options, repairs }, take, onChange, signal) {
-  const used = targets.flatMap((target, i) => (target ? [{ target, i, unchanged: unchangedValues(target) }] : []));
+function convert({ sheet, targets, options, repairs }, take, onChange, signal, shortcut) {
+  const used = targets.flatMap((target, i) => (target ? [{ target, i, unchanged: new RegExp(`^${unchangedValues(target)}$`) }] : []));
   /** @param {CsvRecord} record */
   const takeRow = (record) => {
     const { line, cells } = record;
@@ -131,7 +134,7 @@ function convert({ sheet, targets, options, repairs }, take, onChange, signal) {
     }
     const fields = used.map(({ target, i, unchanged }) => {
       const [written, cell] = [cells[i] ?? null, kept[i] ?? null];
-      if (cell !== null && unchanged?.test(cell)) {
+      if (cell !== null && unchanged.test(cell)) {
         return cell;
       }
       const value = cell === null ? null : valueFor(cell, target, options, line);
@@ -142,7 +145,38 @@ function convert({ sheet, targets, options, repairs }, take, onChange, signal) {
     });
     take(`${fields.join(',')}\n`, line);
   };
-  return readSheet(sheet, takeRow, signal);
+  return readSheet(sheet, takeRow, signal, shortcut);
+}
+
+/** A text on one line. An apostrophe in front or a space at its end might be removed, and a backslash might end the COPY. */
+const PLAIN_TEXT = /(?!"?['\\])(?:"[^"\r\n]*(?:""[^"\r\n]*){0,100}"|[^",\r\n]*)(?<! "?)/.source;
+
+/** A browser cannot compile the pattern of a very wide row. */
+const MAX_PLAIN_COLUMNS = 100;
+
+/**
+ * Passes on the rows that COPY can read as they are written, which is much faster than converting them.
+ *
+ * @param {Reading} reading
+ * @param {(rows: string) => void} take
+ * @returns {Shortcut | undefined}
+ */
+function passPlainRows({ sheet, targets, repairs }, take) {
+  const cells = targets.flatMap((target) => (!target ? [] : target.category === 'S' ? PLAIN_TEXT : `(?:${unchangedValues(target)})?`));
+  const isSplitAlike = sheet.delimiter === ',' && sheet.newline === '\n' && !sheet.isPadded;
+  if (!isSplitAlike || !repairs.isEmpty || cells.length < targets.length || cells.length > MAX_PLAIN_COLUMNS) {
+    return undefined;
+  }
+  // The user decides about a row without content.
+  const row = new RegExp(`(?=.*?[^\\s,"])${cells.join(',')}\\r?\\n`, 'y');
+  return (text, line) => {
+    let end = 0;
+    while (line > Math.max(1, sheet.headerLine) && row.test(text)) {
+      end = row.lastIndex;
+    }
+    take(text.slice(0, end).replaceAll('\r', ''));
+    return text.slice(0, end);
+  };
 }
 
 /** The browser keeps large blobs on disk, so the page holds only a piece of the text. @param {(add: (text: string) => void) => Promise<void>} write */
@@ -176,7 +210,7 @@ export async function prepare(reading, signal) {
       first.set(cell, { line, value });
     }
   };
-  return { rows: await blobOf((add) => convert(reading, add, onChange, signal)), changes };
+  return { rows: await blobOf((add) => convert(reading, add, onChange, signal, passPlainRows(reading, add))), changes };
 }
 
 /** Reads the file again to find the line that COPY has named. COPY also counts the header. @param {Reading} reading @param {number} named */

@@ -620,7 +620,7 @@ class ConsolePagesIT {
         browser.click("button", "New table from CSV");
         browser.write("dialog input[type=file]", file.toString());
         browser.see("dialog .problem", "Choose the header");
-        browser.see("select[name=header] option", "2: part;kg;day;xmin");
+        browser.see("select[name=header]", "2: part;kg;day;xmin");
         tabs.choose("select[name=header]", "2");
         browser.see(".csv-question", "Line 3, column “kg”");
         check();

@@ -102,7 +102,7 @@ export class AuditPage {
 
 /** @param {Entry[]} entries */
 function entriesView(entries) {
-  return entries.length === 0 ? emptyView(t('audit_none'), '') : html`<div class="audit">${listView(HEADINGS, entries.map(cells))}</div>`;
+  return entries.length === 0 ? emptyView(t('audit_none'), t('audit_none_hint')) : html`<div class="audit">${listView(HEADINGS, entries.map(cells))}</div>`;
 }
 
 /** The name of an action has two words or more, as no other text of this page has. */

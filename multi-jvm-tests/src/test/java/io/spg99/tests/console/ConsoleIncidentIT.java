@@ -260,6 +260,7 @@ class ConsoleIncidentIT {
                 api.get("/v2/keys/current").body().path("id").asText());
         setField("since", "2999-01-01T00:00");
         browser.see("main", "There are no such entries.");
+        assertTrue(browser.shows("main .empty", "needs a whole name"));
     }
 
     @Test

@@ -301,3 +301,12 @@ test(`random cells come back as they were written, also across the pieces of a f
     assert.deepEqual(found, expected, JSON.stringify(text.slice(0, 200)));
   }
 });
+
+test('an import whose answer a proxy has replaced may have committed, so the user is told to check', async (context) => {
+  const { job } = await read('id\n1\n', { table: tableOf({ id: 'bigint' }) });
+  const answer = (status, body) => context.mock.method(globalThis, 'fetch', async () => new Response(body, { status }));
+  answer(504, '<h1>Gateway Timeout</h1>');
+  await assert.rejects(job.send(''), /check/i);
+  answer(413, '{"error": "too_large", "message": "the file is too large"}');
+  await assert.rejects(job.send(''), { message: 'the file is too large' });
+});

@@ -2,7 +2,7 @@
 
 import { ApiError, post } from '../api/api.js';
 import { awaitLateCommit, newRequestName } from '../data/cancelling.js';
-import { administer, checkName } from '../data/session.js';
+import { administer, checkName, hasChangedNothing } from '../data/session.js';
 import { ownStatement } from '../data/statements.js';
 import { count, size } from '../ui/format.js';
 import { Refusal, why } from '../ui/ui.js';
@@ -322,8 +322,11 @@ function cancelCopy(path, label) {
  * @param {import('./upload.js').Reading} reading
  */
 async function located(error, reading) {
-  if (!(error instanceof ApiError) || !error.body.code || error.body.outcome) {
-    return error instanceof ApiError && error.status === 0 ? new Refusal(t('sql_check')) : error;
+  if (!(error instanceof ApiError) || error.body.outcome) {
+    return error;
+  }
+  if (!error.body.code) {
+    return hasChangedNothing(error) ? error : new Refusal(t('sql_check'));
   }
   const [, counted, named] = /^COPY .*?, line (\d+)(?:, column (.+?): (?:"|null input))?/ms.exec(error.body.where ?? '') ?? [];
   const column = named ?? error.body.column;

@@ -56,7 +56,15 @@ export class ErasurePage {
       name: plan.name,
       action: t('erase'),
       more: html`<label class="check"><input type="checkbox" name="force" />${t('erase_force')}</label>`,
-      work: async (form) => this.erasure.show(await post(this.path, { count: plan.count, force: form.has('force') })),
+      work: async (form) => {
+        try {
+          this.erasure.show(await post(this.path, { count: plan.count, force: form.has('force') }));
+        } catch (error) {
+          // The erasure may have begun, so the plan must not stay below the notice of a lost platform.
+          this.erasure.reset();
+          throw error;
+        }
+      },
     });
   }
 

@@ -198,6 +198,23 @@ class ConsoleAnswersIT {
         browser.see(".message", "got no answer, but the settings have changed");
     }
 
+    /** PostgreSQL's count of rollbacks can arrive one step after the Gateway's count of all transactions. */
+    @Test
+    void metricsShowNoMoreRollbacksThanTransactions() {
+        browser.run("""
+                window.fetch = async (url, options) => {
+                  const answer = await realFetch(url, options);
+                  if (!url.includes('/metrics?')) return answer;
+                  const metrics = await answer.json(), seconds = metrics.step_seconds;
+                  return Response.json({...metrics, items: [{at: metrics.from, profile: 'L1', transactions: seconds, rollbacks: 7 * seconds}]});
+                };""");
+        console.open("databases/answers/shop/metrics");
+        String chart = "section[aria-label='Transactions per second'] ";
+        browser.click(chart + "summary", "As a table");
+        assertEquals("7", browser.text(chart + "td:nth-child(4)"));
+        assertEquals("7", browser.text(chart + "td:nth-child(3)"));
+    }
+
     @Test
     void anExpiredKeyIsMarked() {
         String id = send("POST", "/v2/keys", "{'name': 'short-lived', 'expires_at': '3s'}")

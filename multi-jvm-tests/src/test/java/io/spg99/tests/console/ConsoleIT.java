@@ -372,6 +372,7 @@ class ConsoleIT {
         String secret = browser.text("dialog pre");
         browser.click("dialog button", "Done");
         browser.see("td", markup);
+        browser.see("td", "View databases · No SQL");
         assertNoScriptHasRun();
 
         browser.click("button", "Log out");
@@ -388,6 +389,8 @@ class ConsoleIT {
         }
         page("#/databases/demo/app");
         browser.see(".card", "may not see passwords");
+        browser.click(".tabs a", "Tables");
+        browser.see(".card", "use a key with “SQL that only reads”");
         browser.click(".tabs a", "Settings");
         browser.see("input[name=idle_timeout]:disabled", "");
         assertFalse(browser.shows("main :is(button, input, select):enabled", ""));

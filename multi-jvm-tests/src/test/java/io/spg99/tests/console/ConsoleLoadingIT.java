@@ -14,6 +14,7 @@ import io.spg99.harness.SystemConnection;
 import io.spg99.harness.client.ApiClient;
 import io.spg99.harness.client.Browser;
 import io.spg99.testrules.Slow;
+import io.spg99.testrules.WaitLimits;
 import io.spg99.tests.support.ConsoleWindow;
 import io.spg99.tests.support.ScratchDatabases;
 import java.io.IOException;
@@ -64,7 +65,7 @@ class ConsoleLoadingIT {
               if (!list) return answer;
               const first = Number(query.get('offset') ?? query.get('after') ?? 0);
               const entries = Array.from({length: list.total}, (_, i) => JSON.parse(list.entry.replaceAll('#', i + 1)));
-              const page = entries.slice(first, first + Number(query.get('limit') ?? 100));
+              const page = list.hasNoPages ? entries : entries.slice(first, first + Number(query.get('limit') ?? 100));
               return Response.json({...await answer.json(), [list.field]: page, total: list.total});
             };""";
 
@@ -354,6 +355,38 @@ class ConsoleLoadingIT {
         browser.run("stage.lists['/v2/cluster'].total = 1");
         stageList("/v2/damage", "items", "{'damage':[{'object':'object_#','effect':'data','relations':[]}]}");
         openAndReach("cluster", "object_1200");
+    }
+
+    @Test
+    void theHistoryReachesItsOldestCommitAndRestore() throws SQLException {
+        databases.add("eventful", "{}");
+        // The platform keeps 1,000 notable commits between two snapshots.
+        for (int first : List.of(1, 601)) {
+            databases.execute("eventful", """
+                    DO $$ BEGIN
+                      FOR n IN %d..%d LOOP EXECUTE replace('CREATE SCHEMA gone_#_; DROP SCHEMA gone_#_', '#', n::text); COMMIT; END LOOP;
+                    END $$""".formatted(first, first + 599));
+            api.stop("demo", "eventful");
+            api.awaitDatabase(
+                    "demo",
+                    "eventful",
+                    WaitLimits.HANG,
+                    now -> now.path("snapshot_lsn").equals(now.path("wal_lsn")));
+        }
+        // Each real restore would take seconds.
+        stageList(
+                databases.path("eventful") + "/history",
+                "restores",
+                "{'kind':'reset','at':'2027-01-01T00:00:00Z','database':'source_#','to_lsn':'0/1','prepared_transactions':[]}");
+        browser.run("Object.values(stage.lists)[0].hasNoPages = true");
+        console.open("databases/demo/eventful/history");
+        for (int rows = 10; rows < MANY; rows += 50) {
+            browser.see(".commits li:last-child", "gone_" + (MANY + 1 - rows) + "_");
+            browser.click(".commits > button", "Show older");
+        }
+        browser.see(".commits:not(:has(> button)) li:nth-child(1200):last-child", "gone_1_");
+        browser.click(".restores > button", "Show older");
+        browser.see(".restores li:last-child", "source_1200");
     }
 
     @Test

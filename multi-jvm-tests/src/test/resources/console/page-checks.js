@@ -39,6 +39,17 @@ document.addEventListener('keyup', () => {
 /** Resolves when the page has drawn its latest change. */
 const drawn = () => new Promise((resolve) => requestAnimationFrame(() => requestAnimationFrame(resolve)));
 
+/** A select cuts its text without a scroll width, so a copy measures the chosen option. */
+function missingWidth(select) {
+  const copy = select.cloneNode();
+  copy.append(new Option(select.selectedOptions[0]?.label));
+  Object.assign(copy.style, { position: 'fixed', width: 'auto', minWidth: 0, maxWidth: 'none' });
+  select.after(copy);
+  const width = copy.offsetWidth;
+  copy.remove();
+  return width - select.offsetWidth;
+}
+
 const waiting = () => expected.filter((one) => one.isConnected && isShown(one) && !one.disabled && !reached.has(one));
 
 window.pageChecks = {
@@ -51,9 +62,14 @@ window.pageChecks = {
 
   async overflow() {
     await drawn();
-    return [document.documentElement, ...document.querySelectorAll('dialog[open]')]
-      .filter(({ scrollWidth, clientWidth }) => scrollWidth > clientWidth)
-      .map(({ localName, scrollWidth, clientWidth }) => `${localName} is ${scrollWidth - clientWidth} pixels too wide`);
+    return [
+      ...[document.documentElement, ...document.querySelectorAll('dialog[open]')]
+        .filter(({ scrollWidth, clientWidth }) => scrollWidth > clientWidth)
+        .map(({ localName, scrollWidth, clientWidth }) => `${localName} is ${scrollWidth - clientWidth} pixels too wide`),
+      ...shownElements('select')
+        .filter((select) => missingWidth(select) > 1)
+        .map((select) => `the select ${select.name} is ${missingWidth(select)} pixels too narrow for ${select.selectedOptions[0]?.label}`),
+    ];
   },
 
   expectAllControls() {

@@ -123,7 +123,7 @@ test('a reason is shown only if it adds something', () => {
   );
 });
 
-test('a failure of a job is a problem until the same job succeeds, and a postponement until any later event', () => {
+test('a failure of a job is a problem until the same job succeeds or is deleted, and a postponement until any later event', () => {
   const failed = (job) => ({ to: 'failed', reason: `job ${job} has failed with SQLSTATE 22012` });
   const succeeded = (job) => ({ to: 'succeeded', reason: `job ${job} has succeeded again` });
   const postponed = { to: 'postponed', reason: 'no job can start, because the database may not wake' };
@@ -131,6 +131,11 @@ test('a failure of a job is a problem until the same job succeeds, and a postpon
   assert.deepEqual(openJobProblem([succeeded('"a has b"'), failed('"a has b"'), failed('"a has c"')]), failed('"a has c"'));
   assert.deepEqual(openJobProblem([failed(7), succeeded(7)]), failed(7));
   assert.equal(openJobProblem([postponed, failed(7)]), postponed);
+  const named = (job, id) => ({ to: 'failed', reason: `${failed(job).reason} (job ${id})` });
+  const deleted = (id) => ({ to: 'removed', reason: `job ${id} has been deleted` });
+  assert.equal(openJobProblem([deleted(7), deleted(8), succeeded('"c"'), failed(7), named('"b"', 8), named('"c"', 9)]), undefined);
+  assert.deepEqual(openJobProblem([deleted(7), named('"a"', 7), named('"b (job 7)"', 77)]), named('"b (job 7)"', 77));
+  assert.deepEqual(openJobProblem([{ to: 'due', reason: 'jobs can start again' }, failed(7)]), failed(7));
   assert.equal(openJobProblem([{ to: 'due', reason: 'jobs can start again' }, postponed]), undefined);
 });
 

@@ -216,9 +216,9 @@ final class JobRunner {
         boolean stuck = request.claimSince().isPresent() && state.claimed().isEmpty();
         List<String> failures = new ArrayList<>();
         recorded.forEach((run, outcome) ->
-                outcome.sqlState().ifPresent(code -> failures.add(run.label() + " has failed with SQLSTATE " + code)));
+                outcome.sqlState().ifPresent(code -> failures.add(run.job().failure(" with SQLSTATE " + code))));
         int succeeded = recorded.size() - failures.size();
-        state.lost().forEach(job -> failures.add(job + " has failed, because its server has ended during the run"));
+        state.lost().forEach(job -> failures.add(job.failure(", because its server has ended during the run")));
         return new JobReport(
                 state.next(),
                 state.nextFree()
@@ -232,7 +232,8 @@ final class JobRunner {
                 succeeded,
                 failures,
                 Optional.empty(),
-                state.recovered().stream().map(JobRun::label).toList());
+                state.recovered().stream().map(JobRun::label).toList(),
+                state.deleted());
     }
 
     /** Nothing is known about the next time, so a job counts as due. */
@@ -250,6 +251,7 @@ final class JobRunner {
                 0,
                 List.of(),
                 Optional.of(problem),
+                List.of(),
                 List.of());
     }
 

@@ -4,6 +4,7 @@ import io.spg99.base.message.MessageBounds;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 
 /**
@@ -19,6 +20,7 @@ import java.util.Optional;
  * @param failures a sentence for each run that has failed since then, without the tenant's data
  * @param problem why the poll has failed
  * @param recovered the jobs that have succeeded since the last report, after a failed run
+ * @param deleted the IDs of the jobs that were deleted since then, and whose last run has failed
  */
 public record JobReport(
         Optional<Instant> next,
@@ -29,7 +31,8 @@ public record JobReport(
         int succeeded,
         List<String> failures,
         Optional<String> problem,
-        List<String> recovered) {
+        List<String> recovered,
+        List<Long> deleted) {
 
     public JobReport {
         running = List.copyOf(running);
@@ -37,5 +40,7 @@ public record JobReport(
         failures = List.copyOf(failures);
         problem = problem.map(MessageBounds::text);
         recovered = List.copyOf(recovered);
+        // Release 0.6.0 does not send this field.
+        deleted = List.copyOf(Objects.requireNonNullElse(deleted, List.of()));
     }
 }

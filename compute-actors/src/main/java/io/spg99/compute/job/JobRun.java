@@ -32,6 +32,14 @@ public final class JobRun {
     /** @param label names the job in a sentence, as in {@code job "cleanup"} or {@code job 7} */
     record Claim(long id, long jobId, String label, String role, String command, Instant dueAt, Instant claimedAt) {}
 
+    public record Job(long id, String label) {
+
+        /** The name of a deleted job is gone, so only the ID links its deletion to this sentence. */
+        public String failure(String how) {
+            return label + " has failed" + how + (label.equals("job " + id) ? "" : " (job " + id + ")");
+        }
+    }
+
     private static final Duration SHORT = Duration.ofMinutes(1);
 
     private final Claim claim;
@@ -56,6 +64,10 @@ public final class JobRun {
 
     long jobId() {
         return claim.jobId();
+    }
+
+    public Job job() {
+        return new Job(jobId(), label());
     }
 
     public String label() {

@@ -73,23 +73,25 @@ public record JobTables(Path socket, String database, String tenantRole) {
             Instant now, List<JobRun> running, Map<JobRun, JobRun.Outcome> ended, Optional<Instant> claimSince) {}
 
     /**
-     * @param lost the labels of jobs whose run an earlier server, or an interrupted poll, has left unfinished
+     * @param lost the jobs whose run an earlier server, or an interrupted poll, has left unfinished
      * @param next the earliest time of any job
      * @param nextFree the same among the jobs that are not running
      * @param interval the label of a job whose schedule is in seconds
      * @param unrecorded the ended runs whose row a user has locked, or for which the poll had no time
      * @param unscheduled the runs whose job is gone
      * @param recovered the ended runs that have succeeded after a failed run of their job
+     * @param deleted the IDs of the jobs that are gone since the last poll, and whose last run has failed
      */
     public record State(
             List<JobRun> claimed,
-            List<String> lost,
+            List<JobRun.Job> lost,
             Optional<Instant> next,
             Optional<Instant> nextFree,
             Optional<String> interval,
             List<JobRun> unrecorded,
             List<JobRun> unscheduled,
-            List<JobRun> recovered) {
+            List<JobRun> recovered,
+            List<Long> deleted) {
 
         static final State NO_EXTENSION = new State(
                 List.of(),
@@ -97,6 +99,7 @@ public record JobTables(Path socket, String database, String tenantRole) {
                 Optional.empty(),
                 Optional.empty(),
                 Optional.empty(),
+                List.of(),
                 List.of(),
                 List.of(),
                 List.of());
@@ -150,8 +153,8 @@ public record JobTables(Path socket, String database, String tenantRole) {
                         request.now());
                 claimed.add(new JobRun(claim, whyNotAs(session, claim.role())));
             }
-            List<String> lost = marked(rows, "lost", MOST_RUNS).stream()
-                    .map(row -> label(row.get(1)))
+            List<JobRun.Job> lost = marked(rows, "lost", MOST_RUNS).stream()
+                    .map(row -> new JobRun.Job(Long.parseLong(row.get(1)), label(row.get(2))))
                     .toList();
             List<String> next = next(
                     session,
@@ -166,7 +169,8 @@ public record JobTables(Path socket, String database, String tenantRole) {
                     Optional.of(label(next.get(2))).filter(label -> !label.isEmpty()),
                     named(rows, "unrecorded", request.ended().keySet(), JobRun::id),
                     named(rows, "unscheduled", request.running(), JobRun::jobId),
-                    named(rows, "recovered", request.ended().keySet(), JobRun::id));
+                    named(rows, "recovered", request.ended().keySet(), JobRun::id),
+                    numbers(rows, "deleted"));
         } catch (RuntimeException e) {
             throw new IOException("the functions or tables of pg_cron have been changed", e);
         }
@@ -230,8 +234,12 @@ public record JobTables(Path socket, String database, String tenantRole) {
         all.add(
                 "SELECT 'unscheduled', r.id FROM unnest(%s) r (id) WHERE NOT EXISTS (SELECT FROM cron.job WHERE jobid = r.id)"
                         .formatted(array(request.running(), JobRun::jobId)));
-        all.add("SELECT 'lost', %s FROM %s.fail_lost_runs(%s || %s, %s) LIMIT %d"
+        all.add("SELECT 'lost', jobid, %s FROM %s.fail_lost_runs(%s || %s, %s) LIMIT %d"
                 .formatted(labelOf(""), schema, array(request.running(), JobRun::id), ended, now, MOST_RUNS));
+        // The next statement removes the plan of a deleted job. A run that the deletion has cancelled ends after that.
+        all.add("""
+                SELECT 'deleted', jobid FROM (SELECT jobid FROM cron.job_plan UNION SELECT unnest(%s) EXCEPT SELECT jobid FROM cron.job) gone
+                WHERE 'failed' = (SELECT status FROM cron.job_run_details WHERE jobid = gone.jobid ORDER BY runid DESC LIMIT 1) LIMIT %d""".formatted(array(request.ended().keySet(), JobRun::jobId), MOST_RUNS));
         all.add("SELECT 'more', %s.plan_jobs(%s, %s)".formatted(schema, now, since));
         all.add("SELECT 'run', run, (job).jobid, %s, %s, %s, %s FROM %s.claim_runs(%s, %s, %s, %d)"
                 .formatted(
@@ -271,11 +279,15 @@ public record JobTables(Path socket, String database, String tenantRole) {
                 .toList();
     }
 
-    private static List<JobRun> named(
-            List<List<String>> rows, String mark, Collection<JobRun> runs, ToLongFunction<JobRun> number) {
-        List<Long> numbers = marked(rows, mark, MOST_RUNS).stream()
+    private static List<Long> numbers(List<List<String>> rows, String mark) {
+        return marked(rows, mark, MOST_RUNS).stream()
                 .map(row -> Long.valueOf(row.get(1)))
                 .toList();
+    }
+
+    private static List<JobRun> named(
+            List<List<String>> rows, String mark, Collection<JobRun> runs, ToLongFunction<JobRun> number) {
+        List<Long> numbers = numbers(rows, mark);
         return runs.stream()
                 .filter(run -> numbers.contains(number.applyAsLong(run)))
                 .limit(MOST_RUNS)

@@ -173,7 +173,7 @@ class JobRunnerTest {
         generation.actor.tell(GenerationCommand.Stop.INSTANCE);
         Jobs last = awaitReport(report -> report.report().running().isEmpty());
         assertEquals(
-                List.of("job \"slow\" has failed with SQLSTATE 57P01"),
+                List.of("job \"slow\" has failed with SQLSTATE 57P01 (job 1)"),
                 last.report().failures());
         assertTrue(generation.ended().orderly());
         restart(3);
@@ -185,7 +185,7 @@ class JobRunnerTest {
         restart(4);
         execute("UPDATE cron.job SET active = false");
         assertEquals(
-                List.of("job \"slow\" has failed, because its server has ended during the run"),
+                List.of("job \"slow\" has failed, because its server has ended during the run (job 1)"),
                 saved.getFirst().report().failures());
         assertEquals(List.of("failed", "failed"), column("SELECT status FROM cron.job_run_details"));
         assertTrue(generation.stop().orderly());

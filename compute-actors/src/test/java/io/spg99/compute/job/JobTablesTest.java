@@ -190,6 +190,21 @@ class JobTablesTest {
     }
 
     @Test
+    void givenDeletedJobs_thenThoseWhoseLastRunHasFailedAreReportedOnce() throws IOException {
+        sql("SELECT cron.schedule('* * * * *', 'SELECT 1 / ' || n) FROM unnest('{0,1,0}'::int[]) n");
+        runAll();
+        sql("SELECT cron.unschedule(1), cron.unschedule(2)");
+        assertEquals(List.of(1L), poll().deleted());
+        assertEquals(List.of(), poll().deleted());
+
+        claimAt("00:02:00");
+        sql("SELECT cron.unschedule(3)");
+        assertEquals(List.of(), poll().deleted(), "its run has not ended");
+        finishRuns();
+        assertEquals(List.of(3L), poll().deleted());
+    }
+
+    @Test
     void givenAFailingDeferredTrigger_whenJobsRun_thenTheyAreRecordedWithoutIt() throws IOException {
         as(SUPERUSER, "GRANT SET ON PARAMETER session_replication_role TO tenant");
         addFailingTrigger("CONSTRAINT TRIGGER fail AFTER UPDATE ON cron.job_run_details INITIALLY DEFERRED"
@@ -331,7 +346,7 @@ class JobTablesTest {
         assertEquals(1, claimAt("01:00:00").size());
         running.clear();
         JobTables.State next = poll();
-        assertEquals(List.of("job \"hourly\""), next.lost());
+        assertEquals(List.of(new JobRun.Job(1, "job \"hourly\"")), next.lost());
         assertEquals(List.of(), next.claimed());
         assertEquals("failed|server restarted", sql(RUNS));
     }

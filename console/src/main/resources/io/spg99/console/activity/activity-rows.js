@@ -56,10 +56,11 @@ export function withoutRepeatedJobEvents(rows) {
 
 /** Returns the newest failure or postponement that no later event has ended. @param {Happening[]} events of jobs, newest first */
 export function openJobProblem(events) {
-  const jobOf = (/** @type {Happening} */ { reason = '' }) => /^(job (\d+|".*")) has /.exec(reason)?.[1];
+  /** A failure also has the ID, by which a deletion names the job. @param {Happening} event */
+  const namesOf = ({ reason = '' }) => /^(job (?:\d+|".*")) has [^(]*(?:\((job \d+))?/.exec(reason)?.slice(1) ?? [];
   // Any later event shows that jobs can start again.
   return events.find((event, i) =>
-    event.to === 'failed' ? !events.slice(0, i).some((later) => jobOf(later) === jobOf(event)) : event.to === 'postponed' && i === 0,
+    event.to === 'failed' ? !events.slice(0, i).some((later) => namesOf(event).includes(namesOf(later)[0] ?? '')) : event.to === 'postponed' && i === 0,
   );
 }
 

@@ -63,6 +63,7 @@ class JobSchedulerTest {
                 0,
                 failures,
                 Optional.empty(),
+                List.of(),
                 List.of());
     }
 
@@ -159,6 +160,7 @@ class JobSchedulerTest {
                         1,
                         List.of(),
                         Optional.empty(),
+                        List.of(),
                         List.of()),
                 false);
         world.say(new PoolsEvent.Idle(2));
@@ -285,6 +287,7 @@ class JobSchedulerTest {
                             0,
                             List.of(),
                             Optional.of(problem),
+                            List.of(),
                             List.of()),
                     false);
         }

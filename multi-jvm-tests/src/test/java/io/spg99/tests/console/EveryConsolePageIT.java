@@ -12,6 +12,8 @@ import io.spg99.testrules.Slow;
 import io.spg99.tests.support.ScratchDatabases;
 import io.spg99.tests.support.SharedDev;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Set;
@@ -24,6 +26,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.ResourceAccessMode;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
@@ -257,7 +260,9 @@ class EveryConsolePageIT {
         open("#/databases/demo/console_job");
         browser.see(".now", "No known problems");
         databases.execute(
-                "console_job", "CREATE EXTENSION pg_cron; SELECT cron.schedule('wrong', '1 seconds', 'SELECT 1 / 0')");
+                "console_job",
+                "CREATE EXTENSION pg_cron; SELECT cron.schedule('wrong', '1 seconds', 'SELECT 1 / 0');"
+                        + " SELECT cron.schedule('stays', '0 3 29 2 *', 'SELECT 1')");
         browser.see(".now .problems", "22012");
         databases.execute("console_job", "SELECT cron.alter_job(1, schedule := '0 3 29 2 *')");
         dev.api().stop("demo", "console_job");
@@ -282,6 +287,7 @@ class EveryConsolePageIT {
                 dev.api().database("demo", "console_job").path("state").asText());
 
         databases.execute("console_job", "SELECT cron.unschedule('wrong')");
+        browser.see(".happenings li", "A job that had failed was deleted.");
         browser.see(".now", "No known problems");
     }
 
@@ -309,6 +315,24 @@ class EveryConsolePageIT {
         assertTrue(browser.run("""
                         const top = (css) => document.querySelector(css).getBoundingClientRect().top;
                         return top('.sql .actions') < top('.sql td') && top('.sql td') < top('.kept')""").asBoolean());
+    }
+
+    @Test
+    void givenAPhone_whenATableIsFilteredOrAFileIsImported_thenTheSelectsShowTheirChoices(@TempDir Path directory)
+            throws IOException {
+        DataTabs tabs = new DataTabs(browser, dev.api(), "console_shop");
+        open(SHOP + "/tables?table=item");
+        tabs.choose(".filter [name=column]", "details");
+        tabs.choose(".filter [name=operator]", "IS NOT NULL");
+        checks.resize(390);
+        browser.click(".table > .narrow-only", "");
+        checks.widthsInRussian("a filter");
+
+        browser.click("button", "New table from CSV");
+        Path file = Files.writeString(directory.resolve("sales.csv"), "at;price\n2026-01-02 03:04:05+01;1,250\n");
+        browser.write("dialog input[type=file]", file.toString());
+        browser.see(".mapping select", "");
+        checks.looks("an import");
     }
 
     @Test

@@ -34,9 +34,10 @@ final class JobEvents {
     }
 
     void onReport(DatabaseSpec spec, JobReport report) {
-        // The Console finds the job's label at the beginning of both sentences.
+        // The Console finds the job's label at the beginning of these sentences.
         report.recovered().forEach(job -> publish(spec, "failed", "succeeded", job + " has succeeded again"));
         report.failures().forEach(failure -> publish(spec, "running", "failed", failure));
+        report.deleted().forEach(id -> publish(spec, "failed", "removed", "job " + id + " has been deleted"));
         String detail = report.problem().map(problem -> " (" + problem + ")").orElse("");
         JobObstacle.of(report)
                 .ifPresentOrElse(found -> onObstacle(spec, found.sentence() + detail), () -> onNoObstacle(spec));

@@ -20,6 +20,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /** The databases of all tenants in one list, found by a part of their names or by their IDs. */
@@ -27,6 +28,8 @@ public final class DatabaseSearch {
 
     /** Unlike the tenant's own row, this can be in an index of the databases. */
     private static final String TENANT_NAME = "(d.spec ->> 'tenant')";
+
+    private static final int FEW = 1000;
 
     /** The list can have these orders. Only the names and the age have indexes, because each index slows a wake. */
     public enum Order {
@@ -88,35 +91,54 @@ public final class DatabaseSearch {
     }
 
     public CompletionStage<Found> find(Question question) {
-        return sql.ofTenant(question.tenantId().orElse(""))
-                .transaction(connection -> new Found(
-                        rows(connection, question, wanted(connection, question), question.limit(), question.offset()),
-                        states(connection, question)));
+        return sql.ofTenant(question.tenantId().orElse("")).transaction(connection -> {
+            Supplier<SqlConditions> matching = matching(connection, question);
+            SqlConditions wanted = wanted(connection, question, matching);
+            return new Found(
+                    rows(connection, question, wanted, question.limit(), question.offset()),
+                    states(connection, question, matching));
+        });
     }
 
     /** Serves an order that only the awake databases know. It reads no more sleeping ones than a page has. */
     public CompletionStage<WithAllAwake> findWithAllAwake(Question question) {
         return sql.ofTenant(question.tenantId().orElse("")).transaction(connection -> {
-            SqlConditions ready =
-                    wanted(connection, question).and("d.state = 'ready'").and(ImportRows.MAY_NOT_BE_STOPPED);
+            Supplier<SqlConditions> matching = matching(connection, question);
+            SqlConditions ready = wanted(connection, question, matching)
+                    .and("d.state = 'ready'")
+                    .and(ImportRows.MAY_NOT_BE_STOPPED);
             List<DatabaseRow> awake = rows(connection, question, ready, Integer.MAX_VALUE, 0);
             // A condition on the state would be wrong here, because the state can change between the two statements.
-            SqlConditions rest = wanted(connection, question)
+            SqlConditions rest = wanted(connection, question, matching)
                     .and("d.id <> ALL (?)", awake.stream().map(DatabaseRow::id).toList());
             int missing = Math.clamp(question.offset() + question.limit() - awake.size(), 0, question.limit());
             List<DatabaseRow> others =
                     rows(connection, question, rest, missing, Math.max(0, question.offset() - awake.size()));
-            return new WithAllAwake(awake, new Found(others, states(connection, question)));
+            return new WithAllAwake(awake, new Found(others, states(connection, question, matching)));
         });
     }
 
-    private static SqlConditions wanted(Connection connection, Question question) throws SQLException {
-        SqlConditions wanted = ChangeFilter.addTo(matching(question), connection, question.changedSince());
+    private static SqlConditions wanted(Connection connection, Question question, Supplier<SqlConditions> matching)
+            throws SQLException {
+        SqlConditions wanted = ChangeFilter.addTo(matching.get(), connection, question.changedSince());
         question.state().ifPresent(state -> wanted.and(ImportRows.hasState(state), state.word()));
         return wanted;
     }
 
-    private static SqlConditions matching(Question question) {
+    /** No index finds a part of a name. If few databases have it, their IDs spare each further statement that scan. */
+    private static Supplier<SqlConditions> matching(Connection connection, Question question) throws SQLException {
+        if (!question.text().isEmpty()) {
+            SqlConditions all = conditions(question);
+            String select = "SELECT d.id FROM catalog.listed_database d" + all.where() + " LIMIT ?";
+            List<String> ids = queryPlannedEachTime(connection, select, Queries.TEXT, all.values(FEW + 1));
+            if (ids.size() <= FEW) {
+                return () -> new SqlConditions().and("d.id = ANY (?)", ids);
+            }
+        }
+        return () -> conditions(question);
+    }
+
+    private static SqlConditions conditions(Question question) {
         return LabelFilter.addTo(new SqlConditions(), question.labels())
                 .andIfPresent("d.tenant_id = ?", question.tenantId())
                 .andIfPresent(
@@ -150,13 +172,14 @@ public final class DatabaseSearch {
     }
 
     /** Without a search, the stopped databases are not counted. Their number is the tally minus all others. */
-    private static SortedMap<String, Long> states(Connection connection, Question question) throws SQLException {
+    private static SortedMap<String, Long> states(
+            Connection connection, Question question, Supplier<SqlConditions> matching) throws SQLException {
         boolean all = question.text().isEmpty()
                 && question.changedSince().isEmpty()
                 && question.labels().isEmpty();
         SqlConditions wanted = all
-                ? matching(question).and(ImportRows.MAY_NOT_BE_STOPPED)
-                : ChangeFilter.addTo(matching(question), connection, question.changedSince());
+                ? matching.get().and(ImportRows.MAY_NOT_BE_STOPPED)
+                : ChangeFilter.addTo(matching.get(), connection, question.changedSince());
         String counted = "SELECT " + ImportRows.SHOWN_STATE + " AS shown, count(*) AS amount"
                 + " FROM catalog.listed_database d" + wanted.where() + " GROUP BY 1";
         String withStopped = """

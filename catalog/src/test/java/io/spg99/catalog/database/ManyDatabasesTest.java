@@ -276,6 +276,39 @@ class ManyDatabasesTest {
     }
 
     @Test
+    void givenASearch_whenFewMatch_thenTheDatabasesAreReadOnce_andWhenManyDo_thenAllAreCounted() {
+        long before = rowsRead();
+        DatabaseSearch.Found few = searchFor("LARGE/db4712");
+        assertTrue(rowsRead() - before < DATABASES * 1.5);
+        assertEquals("db4712", few.rows().getFirst().spec().name());
+        assertEquals(Map.of("stopped", (long) few.rows().size()), few.states());
+
+        DatabaseSearch.Found many = searchFor("large/");
+        assertEquals(PAGE, many.rows().size());
+        assertEquals(
+                column("SELECT count(*) FROM catalog.listed_database WHERE spec ->> 'tenant' = 'large'"),
+                List.of(""
+                        + many.states().values().stream()
+                                .mapToLong(Long::longValue)
+                                .sum()));
+        assertEquals(new DatabaseSearch.Found(List.of(), new TreeMap<>()), searchFor("nothing"));
+    }
+
+    private static DatabaseSearch.Found searchFor(String text) {
+        return get(catalog.search()
+                .find(new DatabaseSearch.Question(
+                        Optional.empty(),
+                        text,
+                        Labels.NONE,
+                        Optional.empty(),
+                        Order.NAME,
+                        false,
+                        PAGE,
+                        0,
+                        Optional.empty())));
+    }
+
+    @Test
     void givenLongUsageAndManyPurgedDatabases_whenAReportIsRead_thenItReadsOnlyItsPeriodAndItsTenant() {
         // Each of ten tenants has two databases, whose size was noted only in their first hours, and 200 purged ones.
         run("""

@@ -74,15 +74,24 @@ function askForFields(title, fields, save, view = () => fields.map((field, i) =>
   ask({ title, action: t('save'), wide: true, stoppable: true, unsaved, view, work: (_, cancelled) => save(cancelled) });
 }
 
-/** @param {Field[]} fields @returns {Assignment[]} */
-const assignmentsOf = (fields) => fields.map(({ column, value }) => ({ column: column.name, value }));
+/** @param {Table} table @param {Field[]} fields @returns {Assignment[]} */
+function assignmentsOf(table, fields) {
+  // Under these locales PostgreSQL skips each comma in an amount, so 12,50 would become 1,250.
+  const skipsCommas = /^(C|POSIX|en_US|en_GB)\b/.test(table.settings.lc_monetary);
+  return fields.map(({ column, value }) => {
+    if (skipsCommas && column.baseType === 'money' && /,(?!\d{3}(?!\d))|\..*,/.test(value ?? '')) {
+      throw new Refusal(t('row_decimal_comma', { column: column.name }));
+    }
+    return { column: column.name, value };
+  });
+}
 
 /** A required column that the user skips is left out, so that PostgreSQL refuses the row unless a trigger fills it. @param {Grid} grid */
 export function askToInsert(grid) {
   const { table } = grid;
   const fields = table.columns.map((column) => new Field(column, column.default === null && column.isNullable ? null : undefined));
   askForFields(t('row_insert_into', table), fields, async (signal) => {
-    const assignments = assignmentsOf(fields.filter(({ value }) => value !== undefined));
+    const assignments = assignmentsOf(table, fields.filter(({ value }) => value !== undefined));
     await make(grid, insertRow(table, assignments), signal, t('row_inserted'));
   });
 }
@@ -99,7 +108,7 @@ export async function readRow({ path, table, reload }, key) {
 
 /** Writes only the changed columns. @param {Grid} grid @param {string[]} key @param {Field[]} fields @param {AbortSignal} signal */
 async function saveChanges(grid, key, fields, signal) {
-  const assignments = assignmentsOf(fields.filter(({ isChanged }) => isChanged));
+  const assignments = assignmentsOf(grid.table, fields.filter(({ isChanged }) => isChanged));
   if (assignments.length > 0) {
     await make(grid, updateRow(grid.table, key, assignments), signal, t('saved'));
   }

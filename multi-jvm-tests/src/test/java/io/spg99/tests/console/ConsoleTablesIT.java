@@ -251,6 +251,19 @@ class ConsoleTablesIT {
     }
 
     @Test
+    void givenAColumnOfMoney_whenADecimalCommaIsTyped_thenItIsRefusedInsteadOfIgnored() {
+        DataTabs tabs = database("till");
+        tabs.sql("CREATE TABLE sale (id int PRIMARY KEY, price money)");
+        tabs.open("tables?table=sale");
+        browser.click("button", "Insert row");
+        browser.write("#field-0", "1");
+        browser.write("#field-1", "12,50");
+        seeRefusal("decimal point");
+        insert(tabs, "2", "1,250.50");
+        browser.see(".grid[aria-busy=false] td", "$1,250.50");
+    }
+
+    @Test
     void givenTriggersAndRules_whenRowsAreChanged_thenThePageSaysWhatHasHappened() {
         DataTabs tabs = database("app");
         tabs.sql("""

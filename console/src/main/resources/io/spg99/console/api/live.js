@@ -1,4 +1,4 @@
-// What happens on the platform, as it happens. A browser opens few connections to one server: one tab listens, and tells the others.
+// A browser opens few connections to one server, so one tab listens to the events, and tells the others.
 
 import { get } from './api.js';
 
@@ -7,7 +7,7 @@ import { get } from './api.js';
 const NAME = 'spg99-events';
 const RETRY_MS = 3000;
 
-/** Told when something may have been missed: whoever shows anything asks for it anew. */
+/** An event may have been missed, so each page loads again. */
 export const MISSED = 'missed';
 
 /** @type {Set<(event: Happening) => void>} */
@@ -44,14 +44,18 @@ function listen() {
   };
 }
 
-/** Begins to listen, here or by another tab. A tab keeps the lock until it is closed or loaded again. */
+/** Listens here or through another tab. */
 export function start() {
   if (!others || !navigator.locks) {
     listen();
     return;
   }
   others.onmessage = (message) => tellHere(message.data);
-  navigator.locks.request(NAME, () => new Promise(listen));
+  // A page that is kept for Back would block the lock's queue.
+  const left = new AbortController();
+  window.onpagehide = () => left.abort();
+  window.onpageshow = (event) => event.persisted && start();
+  navigator.locks.request(NAME, { signal: left.signal }, () => new Promise(listen)).catch(() => {});
 }
 
 /** Catches up after the platform was lost. The old connection may be dead although the browser has seen no error. */

@@ -147,11 +147,9 @@ class JobsIT {
                         && Instant.parse(json.path("next_job_at").asText()).isAfter(due));
         Awaitility.await("the event of the failed run")
                 .atMost(WaitLimits.HANG)
-                .until(() -> dev.api()
-                        .get("/v2/activity?kind=job")
-                        .body()
-                        .findValuesAsText("reason")
-                        .contains("job \"bad\" has failed with SQLSTATE 22012"));
+                .until(() -> dev.api().get("/v2/activity?kind=job").body().findValuesAsText("reason").stream()
+                        .anyMatch(
+                                reason -> reason.matches("job \"bad\" has failed with SQLSTATE 22012 \\(job \\d+\\)")));
         try (listener) {
             assertEquals(
                     "news",

@@ -18,7 +18,8 @@ public final class HangingPostgres {
     public HangingPostgres(PostgresBinaries real, Path directory) throws IOException {
         this.real = real;
         this.program = FileTree.makeOpen(directory).resolve("postgres");
-        write("echo $$ > \"$2/postgres.started\"; exec sleep 600");
+        Files.writeString(program, "#!/bin/sh\necho $$ > \"$2/postgres.started\"; exec sleep 600\n");
+        Files.setPosixFilePermissions(program, PosixFilePermissions.fromString("rwxr-xr-x"));
     }
 
     public PostgresBinaries binaries() {
@@ -36,12 +37,9 @@ public final class HangingPostgres {
         return pid.endsWith("\n") ? ProcessHandle.of(Long.parseLong(pid.strip())) : Optional.empty();
     }
 
+    /** A script would not do, because its shell would take the read-through library away from the real program. */
     public void mend() throws IOException {
-        write("exec '" + real.program("postgres") + "' \"$@\"");
-    }
-
-    private void write(String command) throws IOException {
-        Files.writeString(program, "#!/bin/sh\n" + command + "\n");
-        Files.setPosixFilePermissions(program, PosixFilePermissions.fromString("rwxr-xr-x"));
+        Files.delete(program);
+        Files.createSymbolicLink(program, real.program("postgres"));
     }
 }

@@ -24,6 +24,7 @@ class ModulesTest {
     @ValueSource(
             strings = {
                 "contact.test.js",
+                "cursor-list.test.js",
                 "dates.test.js",
                 "history.test.js",
                 "import.test.js",

@@ -26,8 +26,10 @@ export async function pageById(path, filter, parameter, cursor) {
     query.set(parameter, String(cursor));
   }
   const answer = await get(`${path}?${query}`);
-  const items = answer.items.slice(0, PAGE_ROWS);
-  return { ...answer, items, next: answer.items.length > PAGE_ROWS ? items.at(-1).id : undefined };
+  // A page of a log begins with its oldest line.
+  const found = parameter === 'before' ? answer.items.toSorted((/** @type {any} */ a, /** @type {any} */ b) => b.id - a.id) : answer.items;
+  const items = found.slice(0, PAGE_ROWS);
+  return { ...answer, items, next: found.length > PAGE_ROWS ? items.at(-1).id : undefined };
 }
 
 /**

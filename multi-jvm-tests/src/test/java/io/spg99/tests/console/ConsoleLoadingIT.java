@@ -266,6 +266,11 @@ class ConsoleLoadingIT {
         browser.see("[role=status]", "adding up the totals");
     }
 
+    /** The Console names a database by its ID. */
+    private String pathById(String database) {
+        return databases.path(api.database("demo", database).path("id").asText());
+    }
+
     private void stageList(String start, String field, String entry) {
         browser.run(
                 "stage.lists[arguments[0]] = {field: arguments[1], entry: arguments[2], total: arguments[3]}",
@@ -279,7 +284,9 @@ class ConsoleLoadingIT {
     private void reach(String within, String entry) {
         browser.see(within + " footer.pages", "1–");
         browser.run("stage.hasSeen = false");
-        await().until(() -> browser.run(TURN_PAGES, within, entry).asBoolean());
+        for (int scripts = 1; !browser.run(TURN_PAGES, within, entry).asBoolean(); scripts++) {
+            assertTrue(scripts < 10, "the list with " + entry + " does not end after 50 pages");
+        }
         assertTrue(browser.run("return stage.hasSeen").asBoolean(), entry + " is on no page");
         assertTrue(browser.shows(within + " :is(tbody tr, li)", ""), "the last page is empty");
     }
@@ -316,8 +323,7 @@ class ConsoleLoadingIT {
     /** These entries would each need a provider, a connection or stored data, so the browser makes them. */
     @Test
     void eachOtherListReachesItsLastEntry() {
-        String byId = "/v2/tenants/demo/dbs/"
-                + api.database("demo", "original").path("id").asText();
+        String byId = pathById("original");
         String time = "'2027-01-01T00:00:00Z'";
         stageList("/v2/dbs?deleted", "items", "{'id':'#','tenant':'demo','name':'gone_#'}");
         openAndReach("deleted", "gone_1200");
@@ -375,7 +381,7 @@ class ConsoleLoadingIT {
         }
         // Each real restore would take seconds.
         stageList(
-                databases.path("eventful") + "/history",
+                pathById("eventful") + "/history",
                 "restores",
                 "{'kind':'reset','at':'2027-01-01T00:00:00Z','database':'source_#','to_lsn':'0/1','prepared_transactions':[]}");
         browser.run("Object.values(stage.lists)[0].hasNoPages = true");

@@ -44,6 +44,17 @@ export function withoutExplain(text) {
 /** Whether PostgreSQL has refused a text because it has several statements. @param {Partial<SqlError> | undefined} error */
 export const hasSeveralStatements = (error) => error?.code === '42601' && error.routine === 'exec_parse_message';
 
+const BEGINS_WITH_PLAN = /^\s*(?:\(|(?:select|with|values|table|insert|update|delete|merge|execute|declare|refresh)\b)/i;
+
+/**
+ * Whether a syntax error may only mean that EXPLAIN does not take this kind of statement.
+ *
+ * @param {string} text
+ * @param {SqlError} error
+ */
+export const mayHaveNoPlan = (text, error) =>
+  error.code === '42601' && !hasSeveralStatements(error) && !BEGINS_WITH_PLAN.test(withoutComments(withoutExplain(text)));
+
 /** Whether the mode `read` has refused a statement because it changes something. @param {SqlError | null | undefined} error */
 export const wouldChange = (error) => error?.code === '25006';
 

@@ -8,7 +8,7 @@ import { count } from '../ui/format.js';
 import { askToSave, historyView } from './history.js';
 import { KeptQueries } from './kept.js';
 import { planOf, planView } from './plan.js';
-import { hasSeveralStatements, requestPlan, wouldChange } from './plan-request.js';
+import { hasSeveralStatements, mayHaveNoPlan, requestPlan, wouldChange } from './plan-request.js';
 import { isBackslashCommand, KNOWN_COMMANDS, runBackslashCommand } from './psql.js';
 import { resultView } from './results.js';
 import { mayWrite } from '../api/rights.js';
@@ -188,6 +188,7 @@ class SqlPage {
     this.plan = plans;
     if (error) {
       this.answer = { results: [], notices: [], error };
+      this.note = mayHaveNoPlan(text, error) ? 'sql_no_plan' : '';
       this.editor.markError(text, start, error);
     }
     return !error;

@@ -261,6 +261,14 @@ class ConsoleDataIT {
     }
 
     @Test
+    void givenAStatementWithoutAPlan_whenItIsAnalyzed_thenTheTabSaysWhyItIsASyntaxError() {
+        tabs.open("sql");
+        tabs.type("/* tidy up */ VACUUM");
+        browser.click(".sql button:enabled", "Analyze");
+        browser.see(".run-note", "Use Run for it");
+    }
+
+    @Test
     void givenTheHabitsOfPsql_whenTheyAreRun_thenTheTabAnswersOrSaysWhatToDo() {
         tabs.sql("CREATE TABLE \"Listed.one\" (described int)");
         tabs.open("sql");

@@ -398,7 +398,7 @@ public final class TimelineProtocol {
                 TimelineBase base = restore.base();
                 opened(TimelineLog.restore(
                         world.disks().create(base.segmentSize()), base, restore.generation(), restore.ownerToken()));
-                logger().warn("timeline={} safekeeper={} was recreated after its data was lost", timeline, id);
+                logger().warn("timeline={} safekeeper={} was missing here, and is refilled", timeline, id);
             } else {
                 if (restore.had()) {
                     open.disown();

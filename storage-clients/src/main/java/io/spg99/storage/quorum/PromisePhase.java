@@ -165,7 +165,7 @@ final class PromisePhase {
         if (!acceptor.isLost()) {
             proposer.log()
                     .warn(
-                            "timeline={} safekeeper={} {}: its disk was lost",
+                            "timeline={} safekeeper={} {}: it has missed the creation, or lost its disk",
                             proposer.timeline,
                             acceptor.seat(),
                             evidence);

@@ -88,10 +88,8 @@ final class WriterStall {
             blame += blameFor(storing);
         }
         if (blame >= blameLimit) {
-            // A slow Safekeeper may store the last WAL of a frozen writer late.
-            boolean commits = furthest == Stage.LOGIN && 2 * checksWithProgress > checks;
-            return new Verdict.Replace(
-                    (commits ? "the writer accepts no connections: " : "the writer cannot commit: ") + obstacle());
+            String fault = failsOnlyAtLogins() ? "the writer accepts no connections: " : "the writer cannot commit: ";
+            return new Verdict.Replace(fault + obstacle());
         }
         if (checksWithoutProgress >= CHECKS_UNTIL_SHOWN) {
             return new Verdict.Wait(
@@ -99,6 +97,14 @@ final class WriterStall {
         }
         return new Verdict.Wait(Optional.of("new connections wait, because " + obstacle())
                 .filter(any -> furthest == Stage.LOGIN && checks >= CHECKS_UNTIL_SHOWN));
+    }
+
+    /**
+     * Slow Safekeepers may store the last WAL of a frozen writer late, or over many checks. So its WAL must have advanced
+     * at most checks, and at one of the last two.
+     */
+    private boolean failsOnlyAtLogins() {
+        return furthest == Stage.LOGIN && 2 * checksWithProgress > checks && checksWithoutProgress < 2;
     }
 
     /**

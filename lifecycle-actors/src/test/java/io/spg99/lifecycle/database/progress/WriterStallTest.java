@@ -172,6 +172,14 @@ class WriterStallTest {
     }
 
     @Test
+    void givenSlowSafekeepersStoreTheLastWalOfAFrozenWriter_thenTheReasonIsThatItCannotCommit() {
+        assertEquals(NEVER, replacedAt(Optional.of(waitsAt(Stage.LOGIN)), check -> at(check, check, check), 10));
+
+        assertEquals(2, replacedAt(waitsAt(Stage.LOGIN), check -> at(10, 10, 10)));
+        assertEquals(new Verdict.Replace("the writer cannot commit: PostgreSQL does not answer a login"), last);
+    }
+
+    @Test
     void givenASilentAgent_thenTheActorHasALimitOfItsOwn() {
         assertEquals(54, replacedAt(Optional.empty(), check -> STILL, 1000));
         assertEquals(

@@ -130,11 +130,6 @@
       </dependency>
       <dependency>
         <groupId>org.apache.pekko</groupId>
-        <artifactId>pekko-http-jackson_${scala.binary}</artifactId>
-        <version>${pekko-http.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>org.apache.pekko</groupId>
         <artifactId>pekko-persistence-jdbc_${scala.binary}</artifactId>
         <version>${pekko-persistence-jdbc.version}</version>
       </dependency>

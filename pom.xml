@@ -774,6 +774,8 @@
         <spg99.train>true</spg99.train>
         <slow.tests.phase>${unit.tests.phase}</slow.tests.phase>
         <test.workers>3</test.workers>
+        <!-- The suites of multi-jvm-tests share one JVM, and take hours on two cores. -->
+        <test.jvm.timeout.seconds>43200</test.jvm.timeout.seconds>
       </properties>
     </profile>
     <profile>

@@ -61,6 +61,8 @@ class ClientIT {
             "db create T/shop --wait O",
             "db list T O",
             "db show T/shop O",
+            "db rename T/shop store O",
+            "db rename T/store shop O",
             "db set T/shop --idle-timeout 1h O",
             "db require-script T/shop --file required.sql O",
             "db require-script T/shop O",

@@ -101,7 +101,7 @@ final class WriterStall {
 
     /**
      * Slow Safekeepers may store the last WAL of a frozen writer late, or over many checks. So its WAL must have advanced
-     * at most checks, and at one of the last two.
+     * at more than half of the checks, and at one of the last two.
      */
     private boolean failsOnlyAtLogins() {
         return furthest == Stage.LOGIN && 2 * checksWithProgress > checks && checksWithoutProgress < 2;
